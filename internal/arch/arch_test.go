@@ -257,7 +257,7 @@ var layers = map[string]layer{
 	"internal/evidence/applog":    {why: "reads a consumer application's logs and thread dumps into facts and quotes", imports: []string{"web/api", "internal/evidence/unwrap", "internal/output/secrets"}},
 	"internal/evidence/workload": {
 		why:     "follows a group's members to their Kubernetes pods, turns those into facts, and names them in findings",
-		imports: []string{"internal/evidence/serverlog", "web/api", "internal/evidence/applog", "internal/rules", "internal/rules/rootcause"}},
+		imports: []string{"internal/evidence/serverlog", "lag", "web/api", "internal/evidence/applog", "internal/rules", "internal/rules/rootcause"}},
 	"cmd/internal/ask": {
 		why:     "queries sidecars over HTTP for the commands, and merges their responses",
 		imports: []string{"internal/facts/authority", "internal/process/pause", "cmd/internal/cli", "internal/process/textfile", "web/api", "whatif"}},

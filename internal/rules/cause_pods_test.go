@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 )
 
 // failing adds four pods to a change, of which the first few have a trouble. Each has held one of the members a to d.
@@ -81,6 +82,13 @@ var podCases = map[string]struct {
 	},
 	"the failing pod owns no stalled partition": {
 		causeCase{change: failing(func(d *diagnosis) { d.halt(1, 5) }, 1, podfacts.Crashed), suspect: "memberStopped"}, "thread dump", podfacts.DumpThreads,
+	},
+	"a lost node is no fault of the rollout": {
+		causeCase{change: failing(emptied, 4, podfacts.NodeDown, rolledOutAtOnset), leads: "nodeDown"}, "Check the pod's node", podfacts.DescribePod,
+	},
+	"KEDA is paused": {
+		causeCase{change: failing(emptied, 0, "", scaledToZero, func(f *podfacts.Facts) { f.IsPausedByKEDA = true }), leads: "scaledDown"},
+		"end the pause", podfacts.ResumeScaler,
 	},
 	"the workload is scaled to zero": {
 		causeCase{change: failing(emptied, 0, "", scaledToZero), leads: "scaledDown", place: inApplication}, "scale it up", podfacts.ScaleUp,
@@ -160,4 +168,12 @@ func TestFailingPodsAreMeantToRun(t *testing.T) {
 	assert.Equal(t, Warning, severity(failing(justEmptied, 4, podfacts.Crashed), false))
 	assert.Equal(t, Info, severity(failing(justEmptied, 4, podfacts.Crashed), true))
 	assert.Equal(t, Info, severity(failing(justEmptied, 0, "", scaledToZero), false))
+}
+
+func TestPodsMayExplainOnlyAVagueFinding(t *testing.T) {
+	assert.True(t, PodsMayExplain("noConsumers", "", rootcause.UnknownPlace))
+	assert.True(t, PodsMayExplain("rebalanceStorm", "membersRestart", inApplication))
+	assert.False(t, PodsMayExplain("stuck", "badRecord", inApplication))
+	assert.False(t, PodsMayExplain("stuck", "", inCluster))
+	assert.False(t, PodsMayExplain("topicMissing", "", rootcause.UnknownPlace))
 }

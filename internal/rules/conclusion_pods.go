@@ -24,6 +24,16 @@ func (k Kind) Symptom() rootcause.Symptom {
 	return ""
 }
 
+// PodsMayExplain reports whether the pods could give a finding a cause. Its cause, which may be "", must then be unknown, or say no more
+// than that a process has stopped.
+func PodsMayExplain(k Kind, cause string, place rootcause.Place) bool {
+	if symptom := k.Symptom(); symptom == "" || symptom == repeating || symptom == skipping {
+		return false
+	}
+	isVague := cause == "" || slices.ContainsFunc(catalog, func(h hypothesis) bool { return h.Name == cause && h.OnlyStopped })
+	return isVague && place != inCluster && place != inTraffic
+}
+
 // consultPods gives an informational finding a cause if the pods show one, and the group has no problem that they could explain
 // instead. It reports whether it did.
 func (d *diagnosis) consultPods(f *Finding) bool {

@@ -190,7 +190,7 @@ func (p *podInquiry) failingPods() []int {
 // a partition that a healthy pod owns.
 func (p *podInquiry) holdsUpGroup(number int) bool {
 	t := &p.Pod(number).Trouble
-	isDown := t.IsOfContainer && (!t.HasRestarted || t.IsLoop)
+	isDown := t.IsOfContainer && (!t.HasRestarted || t.IsLoop) || t.Cause == podfacts.NodeDown
 	followsDepartures := p.Kind == "crashLoop" || p.Symptom != stalled
 	return slices.ContainsFunc(p.Members, func(m podfacts.Member) bool {
 		if m.Pod != number && m.Exit.Pod != number {

@@ -18,12 +18,14 @@ type podEvidence struct {
 	action actions
 	// isFailing is set if pods are failing now, which shows that they are meant to run.
 	isFailing bool
+	// isOfProxy is set if the failing container is a mesh proxy, which does not depend on Kafka.
+	isOfProxy bool
 }
 
 // mayFollowCluster reports whether a fault of the cluster can have the same effect on a pod. An application also crashes, hangs or
 // fails its probe when it cannot reach Kafka.
 func (e *podEvidence) mayFollowCluster() bool {
-	return e.Revision == 0 && slices.Contains([]podfacts.Cause{podfacts.Crashed, podfacts.Hung, podfacts.ProbeFailed}, e.Cause)
+	return e.Revision == 0 && !e.isOfProxy && slices.Contains([]podfacts.Cause{podfacts.Crashed, podfacts.Hung, podfacts.ProbeFailed}, e.Cause)
 }
 
 func shownByPods(r podfacts.Reference, clause string) fact {
@@ -41,6 +43,8 @@ var podPredicates = map[podfacts.Cause][2]string{
 	podfacts.CannotStart:   {"cannot start", "cannot start"},
 	podfacts.Unschedulable: {"cannot be scheduled", "cannot be scheduled"},
 	podfacts.NodeDown:      {"is on a node that is not ready", "are on a node that is not ready"},
+	podfacts.Terminating:   {"is stuck in Terminating", "are stuck in Terminating"},
+	podfacts.Restarted:     {0: "was restarted in place"},
 	podfacts.ScaledDown:    {0: "was stopped by a scale-down"},
 	podfacts.Evicted:       {0: "was evicted"},
 	podfacts.PodDeleted:    {0: "was deleted or evicted"},
@@ -57,15 +61,24 @@ func (p *podInquiry) troubleFact(failing []int) fact {
 	if len(failing) > 1 {
 		clause = fmt.Sprintf("%d of its pods %s", len(failing), podPredicates[t.Cause][1])
 	}
+	if t.IsOfProxy {
+		clause = "the mesh proxy in one of its pods " + podPredicates[t.Cause][0]
+	}
 	f := shownByPods(podfacts.Reference{Cause: t.Cause, Pods: failing}, clause)
 	e := f.pods
 	e.isFailing, e.checkStep = true, podfacts.DescribePod
+	e.isOfProxy = t.IsOfProxy
 	switch t.Cause {
 	case podfacts.OOMKilled:
 		e.action = p.effectOfNewTemplate(failing)
 		if !t.HasMemoryLimit {
-			f.fix = "The container has no memory limit of its own. Check the pod's limit and the node's free memory, and give the " +
-				"container a memory request."
+			f.fix = "The container has no memory limit. Check the node's free memory, and give the container a memory request."
+		} else if t.IsOfProxy {
+			f.fix = "Raise the proxy's memory limit."
+		}
+	case podfacts.NodeDown:
+		if p.IsStatefulSet { // two pods with one identity can corrupt their state
+			f.check = "Check the pod's node. Force-delete the pod only once you know that the node is off."
 		}
 	case podfacts.Crashed:
 		f.check, e.checkStep = findOutWhyItExits, podfacts.ReadLog
@@ -79,7 +92,8 @@ func (p *podInquiry) troubleFact(failing []int) fact {
 			return f
 		}
 	}
-	if r := p.rolloutBehind(failing); r != nil {
+	isOfTemplate := t.Cause != podfacts.NodeDown && t.Cause != podfacts.Terminating
+	if r := p.rolloutBehind(failing); r != nil && isOfTemplate {
 		return p.sinceRollout(f, r)
 	}
 	return f
@@ -131,6 +145,8 @@ func (p *podInquiry) zeroReplicasFact() fact {
 	f := shownByPods(podfacts.Reference{Cause: podfacts.ScaledDown}, "its workload is scaled to 0 replicas")
 	f.fix = "If it should be running, scale it up."
 	switch {
+	case p.IsPausedByKEDA:
+		f.fix, f.pods.Step = "If it should be running, end the pause.", podfacts.ResumeScaler
 	case p.IsScaledByKEDA: // it would scale the workload down again
 		f.fix, f.pods.Step = "Find out why KEDA does not scale it up.", podfacts.DescribeScaler
 	case p.FormerReplicas > 0:

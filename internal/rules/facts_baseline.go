@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/rebalance"
 )
@@ -116,7 +117,7 @@ func (d *diagnosis) isAbandoned(e *baseline.Expectation, lasted int64) bool {
 var generatedID = regexp.MustCompile(`^(console|perf)-(share-)?consumer-\d+$` +
 	`|(?i:[0-9a-f]{8}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{12}|[0-9a-f]{16})` + // a UUID, or random bytes
 	`|(^|\D)1\d{9}(\d{3})?($|\D)` + // a Unix timestamp
-	`|-[bcdfghjklmnpqrstvwxz24-9]{8,10}-[bcdfghjklmnpqrstvwxz24-9]{5}($|[^a-z0-9])`) // the pod name of a Kubernetes Deployment
+	`|` + podfacts.PodSuffix) // the pod name of a Kubernetes Deployment
 
 // isDisposable reports whether a group without members belonged to a single process, or only to console consumers. A
 // generated ID is an ordinary ID if it has outlived a process, or if operators have given it an objective. An objective

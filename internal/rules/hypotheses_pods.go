@@ -21,6 +21,12 @@ var podHypotheses = []hypothesis{{
 }, {
 	Name: "nodeDown", Title: "a node that is not ready", Place: inApplication, InPods: true, Check: "Check the pod's node.",
 }, {
+	Name: "stuckTerminating", Title: "a pod that is stuck in Terminating", Place: inApplication, InPods: true, HarmedBy: restartsMembers,
+	Check: "Check the pod's finalizers, its volumes and its node.",
+}, {
+	Name: "restartedInPlace", Title: "a restart by the kubelet", Place: inApplication, InPods: true,
+	Check: "Find out what changes the running pods, such as a vertical autoscaler.",
+}, {
 	Name: "scaledDown", Title: "a scale-down", Place: inApplication, InPods: true, Action: addsMembers,
 	Check: "Find out whether the scale-down was intended.", Fix: "If the group needs those members, keep the workload from being scaled down.",
 }, {

@@ -264,6 +264,8 @@ func describeImpact(g *Group, withAge bool) string {
 		return "not known"
 	case *l.Messages == 0 && (len(g.Unread) > 0 || l.UncommittedPartitions > 0 || slices.ContainsFunc(g.Diagnosis.unchecked(), isAboutLag)):
 		return "none where it could be measured"
+	case *l.Messages == 0 && l.Problem == "" && slices.ContainsFunc(l.Partitions, isLeftBehind):
+		return "none in the subscribed topics"
 	case *l.Messages == 0 && l.Problem == "":
 		return "none"
 	}
@@ -281,6 +283,11 @@ func describeImpact(g *Group, withAge bool) string {
 		text += "; about " + humanize.Seconds(*l.CatchUpInMs) + " to catch up"
 	}
 	return text
+}
+
+// isLeftBehind reports whether messages are waiting in a partition that the group's lag omits.
+func isLeftBehind(p PartitionLag) bool {
+	return p.Note == string(lag.Unsubscribed) && p.Messages != nil && *p.Messages > 0
 }
 
 // maxOwners limits the members that an answer lists with their partitions.

@@ -22,6 +22,8 @@ type PodFacts struct {
 	IsStatefulSet bool `json:"statefulSet,omitempty"`
 	// IsScaledByKEDA is true if a KEDA ScaledObject manages the replica count.
 	IsScaledByKEDA bool `json:"scaledByKeda,omitempty"`
+	// IsPausedByKEDA is true if an annotation of that ScaledObject keeps KEDA from scaling the workload up.
+	IsPausedByKEDA bool `json:"pausedByKeda,omitempty"`
 	// IsSuspended is true for a suspended CronJob.
 	IsSuspended bool `json:"suspended,omitempty"`
 	// IsScaledToZero is true if the replica count is 0.
@@ -70,7 +72,7 @@ type PodState struct {
 	StartedAt Time `json:"startedAt,omitzero"`
 	// Revision is the number of the pod's template, if that is known.
 	Revision int64 `json:"revision,omitempty"`
-	// IsActive is true unless the pod has ended or is being deleted.
+	// IsActive is true unless the pod has ended, or is being deleted and can be replaced.
 	IsActive bool `json:"active,omitempty"`
 	// IsRunning is true for the phase Running.
 	IsRunning bool `json:"running,omitempty"`
@@ -82,10 +84,12 @@ type PodState struct {
 
 // PodTrouble is what keeps one pod from consuming.
 type PodTrouble struct {
-	// Cause is oomKilled, crashed, probeFailed, imagePull, cannotStart, unschedulable or nodeDown.
+	// Cause is oomKilled, crashed, probeFailed, imagePull, cannotStart, unschedulable, nodeDown or stuckTerminating.
 	Cause string `json:"cause"`
 	// IsOfContainer is true unless the trouble precedes the containers.
 	IsOfContainer bool `json:"container,omitempty"`
+	// IsOfProxy is true if that container is a service mesh's proxy.
+	IsOfProxy bool `json:"proxy,omitempty"`
 	// HasRestarted is true if that container is running again.
 	HasRestarted bool `json:"restarted,omitempty"`
 	// IsLoop is true if the container keeps ending after short runs.
@@ -120,7 +124,8 @@ type PodMember struct {
 
 // PodExit is the end of a container's run, or of a pod.
 type PodExit struct {
-	// Cause is oomKilled, crashed, probeFailed, scaledDown, evicted, podDeleted or rollout. It is absent for a job that has completed.
+	// Cause is oomKilled, crashed, probeFailed, scaledDown, evicted, podDeleted, rollout, nodeDown or restartedInPlace. It is absent
+	// for a job that has completed.
 	Cause string `json:"cause,omitempty"`
 	// At is when the process ended or was signaled.
 	At Time `json:"at"`
@@ -144,8 +149,8 @@ type PodReference struct {
 	Revision int64 `json:"revision,omitempty"`
 	// StoppedAt is the last commit of a consumer that hangs.
 	StoppedAt Time `json:"stoppedAt,omitzero"`
-	// Step says how kubectl can carry out the next step: describePod, readLog, dumpThreads, rollBack, scaleUp, resume or
-	// describeScaler. Later releases may add steps.
+	// Step says how kubectl can carry out the next step: describePod, readLog, dumpThreads, rollBack, scaleUp, resume,
+	// describeScaler or resumeScaler. Later releases may add steps.
 	Step string `json:"step,omitempty"`
 }
 
@@ -164,7 +169,7 @@ func NewPodFacts(f *podfacts.Facts) *PodFacts {
 	out := &PodFacts{
 		Onset: Time(f.Onset), MayBeCopy: f.MayBeCopy, IsJob: f.IsJob, IsStatefulSet: f.IsStatefulSet, IsScaledByKEDA: f.IsScaledByKEDA,
 		IsSuspended: f.IsSuspended, IsScaledToZero: f.IsScaledToZero, CannotCreatePods: f.CannotCreatePods, FormerReplicas: f.FormerReplicas,
-		Revision: f.Revision, RestorableRevision: f.RestorableRevision,
+		Revision: f.Revision, RestorableRevision: f.RestorableRevision, IsPausedByKEDA: f.IsPausedByKEDA,
 	}
 	for _, r := range f.Rollouts {
 		out.Rollouts = append(out.Rollouts, PodRollout{Revision: r.Revision, At: Time(r.At)})
@@ -175,7 +180,7 @@ func NewPodFacts(f *podfacts.Facts) *PodFacts {
 			CreatedAt: Time(p.CreatedAt), StartedAt: Time(p.StartedAt), Revision: p.Revision, IsActive: p.IsActive, IsRunning: p.IsRunning,
 			HeldMember: p.HeldMember, Trouble: PodTrouble{
 				Cause: string(t.Cause), IsOfContainer: t.IsOfContainer, HasRestarted: t.HasRestarted, IsLoop: t.IsLoop, EndedAt: Time(t.EndedAt),
-				WasKilled: t.WasKilled, HasMemoryLimit: t.HasMemoryLimit, LivenessFailedAt: Time(t.LivenessFailedAt),
+				WasKilled: t.WasKilled, HasMemoryLimit: t.HasMemoryLimit, LivenessFailedAt: Time(t.LivenessFailedAt), IsOfProxy: t.IsOfProxy,
 			},
 		})
 	}
@@ -197,7 +202,7 @@ func (in *PodFacts) about(group string) *podfacts.Facts {
 	f := &podfacts.Facts{
 		Group: group, Onset: int64(in.Onset), MayBeCopy: in.MayBeCopy, IsJob: in.IsJob, IsStatefulSet: in.IsStatefulSet,
 		IsScaledByKEDA: in.IsScaledByKEDA, IsSuspended: in.IsSuspended, IsScaledToZero: in.IsScaledToZero, CannotCreatePods: in.CannotCreatePods,
-		FormerReplicas: in.FormerReplicas, Revision: in.Revision, RestorableRevision: in.RestorableRevision,
+		FormerReplicas: in.FormerReplicas, Revision: in.Revision, RestorableRevision: in.RestorableRevision, IsPausedByKEDA: in.IsPausedByKEDA,
 	}
 	for _, r := range in.Rollouts {
 		f.Rollouts = append(f.Rollouts, podfacts.Rollout{Revision: r.Revision, At: int64(r.At)})
@@ -209,6 +214,7 @@ func (in *PodFacts) about(group string) *podfacts.Facts {
 			HeldMember: p.HeldMember, Trouble: podfacts.Trouble{
 				Cause: podfacts.Cause(t.Cause), IsOfContainer: t.IsOfContainer, HasRestarted: t.HasRestarted, IsLoop: t.IsLoop,
 				EndedAt: int64(t.EndedAt), WasKilled: t.WasKilled, HasMemoryLimit: t.HasMemoryLimit, LivenessFailedAt: int64(t.LivenessFailedAt),
+				IsOfProxy: t.IsOfProxy,
 			},
 		})
 	}

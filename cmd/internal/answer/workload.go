@@ -63,7 +63,10 @@ func (e *Explanation) workload(t *display.Text) {
 	p.add("Note", r.Notes...)
 	var pods, events [][]string
 	for _, pod := range r.Pods {
-		row := []string{humanize.Name(pod.Name), humanize.Name(pod.Status), humanize.Count(pod.Restarts, "restart"), humanize.Count(len(pod.Members), "member")}
+		row := []string{
+			humanize.Name(pod.Name), pod.Ready, humanize.Name(pod.Status), humanize.Count(pod.Restarts, "restart"),
+			humanize.Count(len(pod.Members), "member"),
+		}
 		if pod.Revision > 0 {
 			row = append(row, fmt.Sprint("revision ", pod.Revision))
 		}

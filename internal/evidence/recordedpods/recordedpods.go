@@ -24,11 +24,23 @@ func Server(s *recording.Snapshot) http.Handler {
 			mux.HandleFunc("GET "+group+scope+"/{resource}", func(w http.ResponseWriter, r *http.Request) { serveList(w, r, s) })
 		}
 	}
+	mux.HandleFunc("GET /apis/{group}/{version}", func(w http.ResponseWriter, r *http.Request) {
+		if s.Lists[customResources[r.PathValue("group")]] == nil {
+			http.NotFound(w, r)
+		}
+	})
 	mux.HandleFunc("GET /api/v1/namespaces/{namespace}/pods/{pod}/log", func(w http.ResponseWriter, r *http.Request) { serveLog(w, r, s) })
 	return mux
 }
 
+// customResources holds the resource whose list shows that an API group was installed.
+var customResources = map[string]string{"argoproj.io": "rollouts", "keda.sh": "scaledobjects"}
+
 func serveList(w http.ResponseWriter, r *http.Request, s *recording.Snapshot) {
+	if s.Lists[r.PathValue("resource")] == nil {
+		http.NotFound(w, r)
+		return
+	}
 	byLabels, err := labels.Parse(r.FormValue("labelSelector"))
 	byFields, fieldsErr := fields.ParseSelector(r.FormValue("fieldSelector"))
 	var list struct {
@@ -70,6 +82,10 @@ func serveLog(w http.ResponseWriter, r *http.Request, s *recording.Snapshot) {
 	if n, err := strconv.Atoi(r.FormValue("tailLines")); err == nil && n >= 0 {
 		lines = lines[max(0, len(lines)-n):]
 	}
+	text = strings.Join(lines, "")
+	if n, err := strconv.Atoi(r.FormValue("limitBytes")); err == nil && n >= 0 {
+		text = text[:min(len(text), n)]
+	}
 	w.Header().Set("Content-Type", "text/plain")
-	fmt.Fprint(w, strings.Join(lines, ""))
+	fmt.Fprint(w, text)
 }

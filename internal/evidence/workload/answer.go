@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/web/api"
@@ -36,6 +37,7 @@ func (r *Report) Explain(g *api.Group) {
 			}
 		}
 	}
+	r.explainDroppedTopics(g, lead)
 }
 
 // name replaces the parts of a finding that the rules had to word without names.
@@ -97,7 +99,8 @@ func (r *Report) Complete(a *api.Answer, last *api.Episode) {
 	for _, text := range texts {
 		*text = names.Replace(*text)
 	}
-	sentences := []string{r.Kind + " " + w.top.path() + ", " + r.Found() + "."}
+	r.addDroppedTopics(a)
+	sentences := []string{humanize.Escape(r.Kind) + " " + w.top.path() + ", " + r.Found() + "."}
 	switch showsCause := r.Cause != nil && a.Kind != ""; {
 	case showsCause:
 		a.Rebalance, a.NotChecked = nil, ""
@@ -115,7 +118,8 @@ func (r *Report) Complete(a *api.Answer, last *api.Episode) {
 // describeLatest returns a sentence about a rollout shortly before the problem, or else about the latest departure, or "".
 func (w *Workload) describeLatest() string {
 	if atOnset := w.facts.RolloutAtOnset(); atOnset != nil {
-		for _, p := range w.affectedPods() {
+		pods, _ := w.affectedPods()
+		for _, p := range pods {
 			if r := w.revisionOf(p); r != nil && r.number == atOnset.Revision {
 				return "The problem began around " + w.describeRollout(r) + "."
 			}

@@ -12,8 +12,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
@@ -42,6 +45,8 @@ const maxResponse = 128 << 20
 type statusError struct {
 	code    int
 	message string
+	// retryAfter is how long to wait before another attempt, or 0 if that would not help.
+	retryAfter time.Duration
 }
 
 func (e *statusError) Error() string { return e.message }
@@ -51,8 +56,31 @@ func hasStatus(err error, code int) bool {
 	return is && status.code == code
 }
 
-// open sends the only kind of request that this package knows.
+// maxAttempts limits the requests for one object or list. firstPause precedes a retry unless the server asks for another pause.
+const maxAttempts, firstPause = 4, 250 * time.Millisecond
+
+// open sends the only kind of request that this package knows. It retries while the API server is overloaded, as client-go does,
+// because API Priority and Fairness rejects requests during the very incidents that make people ask.
 func (c *Cluster) open(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
+	for attempt := 1; ; attempt++ {
+		body, err := c.openOnce(ctx, path, query)
+		status, isRefused := errors.AsType[*statusError](err)
+		if !isRefused || status.retryAfter == 0 || attempt == maxAttempts {
+			return body, err
+		}
+		pause := max(status.retryAfter, time.Duration(attempt)*firstPause)
+		if deadline, exists := ctx.Deadline(); exists && time.Until(deadline) < pause {
+			return nil, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(pause):
+		}
+	}
+}
+
+func (c *Cluster) openOnce(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(c.URL, "/")+path+"?"+query.Encode(), nil)
 	if err != nil {
 		return nil, err
@@ -69,13 +97,36 @@ func (c *Cluster) open(ctx context.Context, path string, query url.Values) (io.R
 	defer response.Body.Close()
 	status := struct{ Message string }{response.Status}
 	_ = json.NewDecoder(io.LimitReader(response.Body, 4096)).Decode(&status) // a proxy's response may not be JSON
-	return nil, &statusError{response.StatusCode, status.Message}
+	return nil, &statusError{response.StatusCode, status.Message, retryAfter(response)}
+}
+
+func retryAfter(response *http.Response) time.Duration {
+	if seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16); err == nil {
+		return max(firstPause, time.Duration(seconds)*time.Second)
+	}
+	switch response.StatusCode {
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return firstPause
+	}
+	return 0
+}
+
+// describeUnread returns a sentence about something that could not be read, such as "The events".
+func describeUnread(what string, err error) string {
+	switch {
+	case hasStatus(err, http.StatusForbidden): // the message only repeats the request
+		return what + " could not be read: permission denied."
+	case errors.Is(err, context.DeadlineExceeded):
+		return what + " could not be read in time."
+	}
+	return what + " could not be read: " + quoteSentence(err.Error())
 }
 
 // apiGroups holds the path of each kind that is not in the core group.
 var apiGroups = map[string]string{
 	deployment: "apps/v1", statefulSet: "apps/v1", daemonSet: "apps/v1", replicaSet: "apps/v1", "ControllerRevision": "apps/v1",
 	cronJob: "batch/v1", job: "batch/v1", autoscaler: "autoscaling/v2",
+	argoRollout: "argoproj.io/v1alpha1", scaledObject: "keda.sh/v1alpha1",
 }
 
 func pathOf(kind, namespace string) string {
@@ -91,7 +142,13 @@ func pathOf(kind, namespace string) string {
 
 // list returns the objects of a kind that match the selectors. The API server takes them from its cache, which spares etcd.
 func list[T any](ctx context.Context, c *Cluster, kind, namespace, labels, fields string) ([]*T, error) {
-	query := url.Values{"resourceVersion": {"0"}, "labelSelector": {labels}, "fieldSelector": {fields}}
+	return listWith[T](ctx, c, kind, namespace, url.Values{"resourceVersion": {"0"}, "labelSelector": {labels}, "fieldSelector": {fields}})
+}
+
+// listWith gives each list its own time limit, so that one slow list leaves time for the others.
+func listWith[T any](ctx context.Context, c *Cluster, kind, namespace string, query url.Values) ([]*T, error) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
 	body, err := c.open(ctx, pathOf(kind, namespace), query)
 	if err != nil {
 		return nil, err
@@ -113,11 +170,14 @@ func list[T any](ctx context.Context, c *Cluster, kind, namespace, labels, field
 	return items, nil
 }
 
-// objects is like list, and sets the kind, which the items of a list lack.
+// objects is like list, and sets the kind, which the items of a list lack. A kind that is not installed has no objects.
 func (c *Cluster) objects(ctx context.Context, kind, namespace, labels, fields string) ([]*object, error) {
 	all, err := list[object](ctx, c, kind, namespace, labels, fields)
+	if isCustom(apiGroups[kind]) && hasStatus(err, http.StatusNotFound) {
+		return nil, nil
+	}
 	for _, o := range all {
-		o.kind = kind
+		o.kind, o.apiVersion = kind, apiGroups[kind]
 	}
 	return all, err
 }
@@ -129,6 +189,15 @@ func (c *Cluster) object(ctx context.Context, kind, namespace, name string) (*ob
 		return nil, err
 	}
 	return all[0], nil
+}
+
+// serves reports whether a custom kind's API is installed. Unlike a list, this needs no permission beyond authentication.
+func (c *Cluster) serves(ctx context.Context, kind string) bool {
+	body, err := c.open(ctx, "/apis/"+apiGroups[kind], nil)
+	if err == nil {
+		body.Close()
+	}
+	return err == nil
 }
 
 // maxRequests limits the concurrent requests.
@@ -156,7 +225,12 @@ func concurrently(tasks ...func() error) error {
 
 // kubectl returns a command line for a namespace of the cluster.
 func (c *Cluster) kubectl(namespace string, args ...string) string {
-	words := []string{"kubectl"}
+	return c.commandLine([]string{"kubectl"}, namespace, args...)
+}
+
+// commandLine puts the flags after program, because kubectl accepts none before the name of a plugin.
+func (c *Cluster) commandLine(program []string, namespace string, args ...string) string {
+	words := slices.Clone(program)
 	if c.Kubeconfig != "" {
 		words = append(words, "--kubeconfig", c.Kubeconfig)
 	}

@@ -214,7 +214,7 @@ func (c *Cluster) lastException(ctx context.Context, p *pod, s *containerStatus)
 		return "", err
 	}
 	defer body.Close()
-	log, err := serverlog.ReadStatus(io.LimitReader(body, 8*maxLogBytes))
+	log, err := serverlog.ReadStatus(io.LimitReader(body, 16<<20))
 	// The broker may have outlived an error.
 	if f := log.Failure; f.IsFatal || int64(s.terminations()[0].FinishedAt)-f.At <= errorToExit {
 		return humanize.Escape(f.Exception), err

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -79,24 +80,29 @@ func (w *Workload) describeCause(r *api.PodReference) string {
 		return ""
 	}
 	if e := w.lastScaleToZero(); e != nil {
-		return "It " + w.describeScaleDown(e.last()) + " at " + w.at(e.last()) + "."
+		return shortanswer.Join("It "+w.describeScaleDown(e.last())+" at "+w.at(e.last())+".", w.describePause())
 	}
-	return "It is scaled to 0 replicas."
+	return shortanswer.Join("It is scaled to 0 replicas.", w.describePause())
 }
 
 // nameStep returns the next step that the rules have chosen, and the command that carries it out, if there is one.
 func (w *Workload) nameStep(r *api.PodReference, next string) (_, command string) {
 	kubectl := func(args ...string) string { return w.cluster.kubectl(w.top.Metadata.Namespace, args...) }
 	step := podfacts.Step(r.Step)
-	switch {
+	changesWorkload := step == podfacts.RollBack || step == podfacts.ScaleUp || step == podfacts.Resume
+	switch operator := w.operator(); {
+	case changesWorkload && operator.Kind != "":
+		return next + " Make the change in the " + humanize.Name(operator.Kind) + " " + humanize.Name(operator.Name) + ", which manages it.", ""
 	case step == podfacts.RollBack && w.facts.RestorableRevision > 0:
-		return next, kubectl("rollout", "undo", w.top.resource(), fmt.Sprint("--to-revision=", w.facts.RestorableRevision))
+		return next, w.rollbackCommand()
+	case step == podfacts.ResumeScaler && w.facts.IsPausedByKEDA:
+		return next, w.unpauseCommand()
 	case step == podfacts.ScaleUp && w.facts.FormerReplicas > 0:
 		return next, kubectl("scale", w.top.resource(), fmt.Sprint("--replicas=", w.facts.FormerReplicas))
 	case step == podfacts.Resume && w.facts.IsSuspended:
 		return next, kubectl("patch", w.top.resource(), "-p", `{"spec":{"suspend":false}}`)
 	case step == podfacts.DescribeScaler && w.facts.IsScaledByKEDA:
-		return next, kubectl("describe", "scaledobject/"+w.scaler.Metadata.owner().Name)
+		return next, kubectl("describe", "scaledobject/"+w.scaledObjectName())
 	case len(r.Pods) == 0:
 		return next, ""
 	}
@@ -110,6 +116,14 @@ func (w *Workload) nameStep(r *api.PodReference, next string) (_, command string
 		return next, w.logsCommand(t)
 	}
 	return next, ""
+}
+
+func (w *Workload) rollbackCommand() string {
+	m, to := &w.top.Metadata, fmt.Sprint("--to-revision=", w.facts.RestorableRevision)
+	if w.top.kind == argoRollout { // kubectl rollout knows only the built-in kinds
+		return w.cluster.commandLine([]string{"kubectl", "argo", "rollouts"}, m.Namespace, "undo", m.Name, to)
+	}
+	return w.cluster.kubectl(m.Namespace, "rollout", "undo", w.top.resource(), to)
 }
 
 func (w *Workload) logsCommand(t *trouble) string {

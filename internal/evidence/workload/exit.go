@@ -20,6 +20,8 @@ type exit struct {
 	cause          podfacts.Cause
 	// startedAt is 0 if it is not known. at is when the process ended or was signaled, and latest when it had certainly ended.
 	startedAt, at, latest int64
+	// lead is how long before at the process may have ended.
+	lead int64
 	// predicate says what happened to the pod, in the past tense. For a scale-down, whole says it of the workload, as a clause.
 	predicate, whole string
 	rollout          *revision
@@ -37,15 +39,15 @@ func (w *Workload) exits() (all []*exit) {
 		if p.Status.Reason == "Evicted" {
 			continue // its containers' status is a placeholder
 		}
-		for _, s := range p.Status.ContainerStatuses {
+		for _, s := range p.statuses() {
 			if slices.Contains(p.consumers(w.ID), s.Name) {
-				all = append(all, w.containerExits(p, &s, grace)...)
+				all = append(all, w.containerExits(p, s, grace)...)
 			}
 		}
 	}
 	seen := make(map[string]bool)
 	for _, e := range w.events {
-		if uid := e.InvolvedObject.UID; e.stopsPod() && !seen[uid] {
+		if uid := e.InvolvedObject.UID; w.stopsPod(e) && !seen[uid] {
 			seen[uid], all = true, append(all, w.podExit(e, grace))
 		}
 	}
@@ -54,15 +56,25 @@ func (w *Workload) exits() (all []*exit) {
 			all = append(all, &exit{pod: p.name(), cause: evicted, at: at, latest: at, predicate: describeEviction(p.Status.Message)})
 		}
 	}
+	all = append(all, w.nodeExits()...)
 	slices.SortStableFunc(all, func(a, b *exit) int { return cmp.Compare(a.at, b.at) })
 	return all
 }
 
+// stopsPod reports whether the kubelet has killed a container because its pod ends. A pod that is still live only got a new sandbox.
+func (w *Workload) stopsPod(e *event) bool {
+	p := w.pod(e.InvolvedObject.Name)
+	return e.stopsContainer() && (p == nil || !e.isOf(p) || !p.isLive())
+}
+
+// wasStopped reports whether a pod is being deleted or was evicted. An evicted pod whose process exits cleanly looks as if it had
+// completed.
+func (w *Workload) wasStopped(p *pod) bool {
+	return p.Metadata.DeletionTimestamp != 0 || p.hasEnded() && w.lastEvent(func(e *event) bool { return e.stopsContainer() && e.isOf(p) }) != nil
+}
+
 func (w *Workload) containerExits(p *pod, s *containerStatus, grace int64) (all []*exit) {
-	// An evicted pod whose process exits cleanly looks as if it had completed.
-	wasStopped := p.Metadata.DeletionTimestamp != 0 || p.hasEnded() && w.lastEvent(func(e *event) bool {
-		return e.stopsPod() && e.InvolvedObject.UID == p.Metadata.UID
-	}) != nil
+	wasStopped := w.wasStopped(p)
 	for _, t := range s.terminations() {
 		if wasStopped && t == s.State.Terminated {
 			continue
@@ -82,6 +94,13 @@ func (w *Workload) containerExits(p *pod, s *containerStatus, grace int64) (all 
 			predicate: describeEnd(p, s.Name, probeFailed, kill.probe(), nil),
 		})
 	}
+	restart := w.lastEvent(func(e *event) bool { return e.restartReason() != "" && e.isOf(p) && e.container() == s.Name })
+	if restart != nil && len(all) == 0 && s.RestartCount > 0 {
+		all = append(all, &exit{
+			pod: p.name(), container: s.Name, cause: restarted, at: restart.last(), latest: restart.last() + grace,
+			predicate: describeEnd(p, s.Name, restarted, restart.restartReason(), nil),
+		})
+	}
 	return all
 }
 
@@ -97,25 +116,36 @@ func (w *Workload) podExit(kill *event, grace int64) *exit {
 	p := w.pod(name)
 	e.isGone = p == nil || p.Metadata.UID != kill.InvolvedObject.UID || p.Status.PodIP == ""
 	disruption := w.lastEvent(func(e *event) bool {
-		return e.InvolvedObject.UID == kill.InvolvedObject.UID && (e.Reason == "Evicted" || e.Reason == "Preempted" || e.Reason == "TaintManagerEviction")
+		return e.InvolvedObject.UID == kill.InvolvedObject.UID && (e.Reason == "Evicted" || e.Reason == "Preempted")
 	})
+	// The taint eviction controller names the pod without its UID, and gives the same reason when it cancels a deletion.
+	byTaint := w.lastEvent(func(e *event) bool {
+		isDeletion := e.Reason == "TaintManagerEviction" && strings.HasPrefix(e.Message, "Marking for deletion")
+		return isDeletion && e.InvolvedObject.Name == name && isNearKill(e, at)
+	}) != nil
 	byController := w.lastEvent(func(e *event) bool {
-		return e.Reason == "SuccessfulDelete" && slices.Contains(strings.Fields(e.Message), name) && at-cleanStop <= e.last() && e.first() <= at+skew
+		return e.Reason == "SuccessfulDelete" && slices.Contains(strings.Fields(e.Message), name) && isNearKill(e, at)
 	}) != nil
 	rollout := w.rolloutReplacing(name, at)
+	mayShrink := w.top.children() == replicaSet || w.top.kind == replicaSet || p == nil && w.top.kind == statefulSet
 	switch {
 	case disruption != nil && disruption.Reason == "Preempted":
 		e.cause, e.predicate = evicted, "was preempted by a pod with a higher priority"
 	case disruption != nil:
 		e.cause, e.predicate = evicted, describeEviction(disruption.Message)
+	case byTaint:
+		e.cause, e.predicate = evicted, "was evicted because its node has a NoExecute taint"
 	case byController && rollout != nil:
 		e.cause, e.rollout, e.predicate = rolledOut, rollout, fmt.Sprint("was replaced in the rollout of revision ", rollout.number)
-	case byController && (w.top.kind == deployment || w.top.kind == replicaSet || p == nil && w.top.kind == statefulSet):
+	case byController && mayShrink:
 		e.cause, e.whole = scaledDown, w.top.String()+" "+w.describeScaleDown(at)
 		e.predicate = "was stopped when " + e.whole
 	}
 	return e
 }
+
+// isNearKill reports whether a controller's event can have led to a kill at some time.
+func isNearKill(e *event, at int64) bool { return at-cleanStop <= e.last() && e.first() <= at+skew }
 
 // explains reports whether an exit can have ended a member. A consumer that closes leaves just before its process ends. One that dies
 // is removed a session timeout later, so the closest exit is often not the right one.
@@ -125,7 +155,7 @@ func (e *exit) explains(m *member) bool {
 	if m.pod != "" && e.startedAt > 0 && m.sawJoin { // that run is certain, whatever the session timeout
 		patience = stableRun
 	}
-	return hostedIt && e.at-cleanStop <= m.leftAt && m.leftAt <= e.latest+patience
+	return hostedIt && e.at-e.lead-cleanStop <= m.leftAt && m.leftAt <= e.latest+patience
 }
 
 // findExits gives each former member its exit. A member whose pod is not known gets one only if all that fit say the same, and the
@@ -142,7 +172,7 @@ func (w *Workload) findExits() {
 		fitting := slices.DeleteFunc(slices.Clone(all), func(e *exit) bool {
 			// A pod that still has its address would have been found by it, unless the members' addresses are translated.
 			mayBeItsPod := e.pod == m.pod || m.pod == "" && (e.isGone || !known[e.pod] && !w.knowsAddresses)
-			return !mayBeItsPod || !e.explains(m) || e.container == "" && m.leftAt < e.at-skew
+			return !mayBeItsPod || !e.explains(m) || e.container == "" && m.leftAt < e.at-e.lead-skew
 		})
 		if len(fitting) == 0 || m.pod == "" && slices.ContainsFunc(fitting, func(e *exit) bool { return e.predicate != fitting[0].predicate }) {
 			continue
@@ -201,7 +231,8 @@ func (w *Workload) describeExit(e *exit) string {
 func (w *Workload) describeDelay(m *member) string {
 	const shortestExpiry = 39 * second // of the default session timeout, because the last heartbeat precedes the end
 	e, delay := m.exit, m.leftAt-m.exit.at
-	if e.container != "" || e.pod == "" || m.InstanceID != "" || delay < shortestExpiry {
+	wasStopped := e.container == "" && e.cause != nodeDown
+	if !wasStopped || e.pod == "" || m.InstanceID != "" || delay < shortestExpiry {
 		return ""
 	}
 	text := " Kafka removed its member only " + humanize.Seconds(delay) + " later"

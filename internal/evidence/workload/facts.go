@@ -15,12 +15,12 @@ func (w *Workload) extractFacts() *podfacts.Facts {
 	top := w.top
 	f := &podfacts.Facts{
 		Group: w.ID, Onset: w.Onset, MayBeCopy: w.via == byTemplate,
-		IsJob: top.kind == cronJob || top.kind == job || top.kind == podKind, IsStatefulSet: top.kind == statefulSet,
-		IsSuspended: top.kind == cronJob && top.Spec.Suspend, IsScaledToZero: top.Spec.Replicas != nil && *top.Spec.Replicas == 0,
-		IsScaledByKEDA:   w.scaler != nil && w.scaler.Metadata.owner().Kind == "ScaledObject",
+		IsJob: w.isJob(), IsStatefulSet: top.kind == statefulSet,
+		IsSuspended: top.kind == cronJob && top.Spec.Suspend, IsScaledToZero: top.isScaledToZero(),
+		IsScaledByKEDA: w.scaledObjectName() != "", IsPausedByKEDA: len(w.pauses()) > 0,
 		CannotCreatePods: conditionOf(top.Status.Conditions, "ReplicaFailure").Status == "True",
 	}
-	if e := w.lastScaleToZero(); e != nil {
+	if e := w.lastScaleToZero(); e != nil && !w.mayBePaused() {
 		f.FormerReplicas = scalingOf(e).from
 	}
 	for _, r := range w.revisions {
@@ -41,9 +41,16 @@ func (w *Workload) extractFacts() *podfacts.Facts {
 	return f
 }
 
+// isJob reports whether no controller keeps a number of pods running.
+func (w *Workload) isJob() bool {
+	policy := w.top.template().Spec.RestartPolicy
+	runsToCompletion := policy == "Never" || policy == "OnFailure"
+	return w.top.kind == job || w.top.kind == podKind || w.top.children() == job || runsToCompletion
+}
+
 func (w *Workload) factsOfPod(p *pod) podfacts.Pod {
 	f := podfacts.Pod{
-		CreatedAt: int64(p.Metadata.CreationTimestamp), StartedAt: int64(p.Status.StartTime), IsActive: p.isActive(),
+		CreatedAt: int64(p.Metadata.CreationTimestamp), StartedAt: int64(p.Status.StartTime), IsActive: w.isActive(p),
 		IsRunning: p.Status.Phase == "Running", HeldMember: w.memberPods[p.name()],
 	}
 	if r := w.revisionOf(p); r != nil {
@@ -53,7 +60,7 @@ func (w *Workload) factsOfPod(p *pod) podfacts.Pod {
 	if t == nil {
 		return f
 	}
-	f.Trouble = podfacts.Trouble{Cause: t.cause, IsLoop: t.isLoop, IsOfContainer: t.status != nil}
+	f.Trouble = podfacts.Trouble{Cause: t.cause, IsLoop: t.isLoop, IsOfContainer: t.status != nil, IsOfProxy: t.isOfProxy}
 	if t.status != nil {
 		f.Trouble.HasRestarted, f.Trouble.HasMemoryLimit = t.status.State.Running != nil, p.memoryLimit(t.status.Name) != ""
 	}
@@ -63,7 +70,7 @@ func (w *Workload) factsOfPod(p *pod) podfacts.Pod {
 	failsLiveness := func(e *event) bool {
 		return e.Reason == "Unhealthy" && e.probe() == "liveness" && e.InvolvedObject.UID == p.Metadata.UID && e.last() >= w.Onset
 	}
-	if t.cause == probeFailed && t.detail == "liveness" {
+	if t.cause == probeFailed && t.detail == "liveness" && !t.isOfProxy {
 		if i := slices.IndexFunc(w.events, failsLiveness); i >= 0 {
 			f.Trouble.LivenessFailedAt = w.events[i].first()
 		}

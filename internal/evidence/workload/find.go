@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/facts/podfacts"
 )
 
 // link says how a workload was tied to a group. The values are API.
@@ -34,38 +35,10 @@ var linkPhrases = map[link]string{
 const (
 	// groupsAnnotation lists a workload's groups, separated by commas.
 	groupsAnnotation = "kraftside.io/groups"
-	// ruleLabel is the label with which a group rule names a workload.
-	ruleLabel = "workload"
+	ruleLabel        = podfacts.WorkloadLabel
 	// maxAddresses limits the lookups, each of which makes the API server scan its pods.
 	maxAddresses = 6
 )
-
-// Choice is the user's choice of a workload. The zero value is none.
-type Choice struct{ namespace, kind, name, selector string }
-
-var kindNames = map[string]string{
-	"deploy": deployment, "deployment": deployment, "sts": statefulSet, "statefulset": statefulSet, "ds": daemonSet, "daemonset": daemonSet,
-	"cj": cronJob, "cronjob": cronJob, "job": job, "rs": replicaSet, "replicaset": replicaSet, "po": podKind, "pod": podKind,
-}
-
-var objectName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$`)
-
-// ParseChoice parses [NAMESPACE/]KIND/NAME, or a label selector.
-func ParseChoice(text string) (c Choice, err error) {
-	if strings.ContainsAny(text, "=(!") {
-		return Choice{selector: text}, nil
-	}
-	parts := strings.Split(text, "/")
-	if len(parts) == 3 {
-		c.namespace, parts = parts[0], parts[1:]
-	}
-	kind, _, _ := strings.Cut(strings.ToLower(parts[0]), ".") // as in deployment.apps
-	c.kind, c.name = cmp.Or(kindNames[kind], kindNames[strings.TrimSuffix(kind, "s")]), parts[len(parts)-1]
-	if len(parts) != 2 || c.kind == "" || !objectName.MatchString(c.name) || c.namespace != "" && !objectName.MatchString(c.namespace) {
-		return c, fmt.Errorf("%s is neither [NAMESPACE/]KIND/NAME, such as deploy/billing, nor a label selector, such as app=billing", humanize.Name(text))
-	}
-	return c, nil
-}
 
 // finder searches a cluster for a group's workload.
 type finder struct {
@@ -74,10 +47,17 @@ type finder struct {
 	members []*member
 	// scope holds the namespaces to search. "" stands for all of them.
 	scope []string
+
+	mu sync.Mutex
+	// unread holds the error of each kind that could not be searched. hasRead is set once any list has been read.
+	unread  map[string]error
+	hasRead bool
+	// isNarrowed is set if some list was forbidden across namespaces. isPartial is set if there were too many pods to search.
+	isNarrowed, isPartial bool
 }
 
 // templateKinds lists the kinds whose objects are searched for the group's ID.
-var templateKinds = []string{deployment, statefulSet, daemonSet, cronJob}
+var templateKinds = []string{deployment, statefulSet, daemonSet, cronJob, argoRollout}
 
 func (f *finder) find(ctx context.Context, choice Choice) (*object, link, error) {
 	via := byFlag
@@ -87,31 +67,37 @@ func (f *finder) find(ctx context.Context, choice Choice) (*object, link, error)
 			choice, via = ruled, byRule
 		}
 	}
-	search := func() ([]*object, error) { return f.chosen(ctx, choice) }
-	if choice == (Choice{}) {
-		search = func() (found []*object, err error) { found, via, err = f.discover(ctx); return found, err }
-	}
-	if f.scope = f.Namespaces; choice.namespace != "" || len(f.scope) == 0 {
+	f.scope = f.Namespaces
+	if choice.namespace != "" || len(f.scope) == 0 {
 		f.scope = []string{choice.namespace}
 	}
-	found, err := search()
-	if hasStatus(err, http.StatusForbidden) && f.scope[0] == "" {
-		f.scope = []string{f.DefaultNamespace}
-		found, err = search()
+	var found []*object
+	if choice == (Choice{}) {
+		found, via = f.discover(ctx)
+	} else {
+		found = f.chosen(ctx, choice)
 	}
 	switch {
-	case hasStatus(err, http.StatusForbidden):
-		return nil, "", fmt.Errorf("you may not view the workloads%s; choose a namespace with -n", f.where())
-	case err != nil:
-		return nil, "", fmt.Errorf("cannot query Kubernetes%s: %w", f.inContext(), err)
 	case len(found) == 1:
 		return found[0], via, nil
 	case len(found) > 1:
 		return nil, "", fmt.Errorf("%s fit the group; choose one, as with --workload %s", describeAll(found), flagFor(found[0]))
-	case choice != Choice{}:
-		return nil, "", fmt.Errorf("%s selects no workload%s", linkPhrases[via], f.where())
+	case !f.hasRead && hasStatus(f.firstError(), http.StatusForbidden):
+		return nil, "", fmt.Errorf("you may not view the workloads%s; choose a namespace with -n", f.where())
+	case !f.hasRead:
+		return nil, "", fmt.Errorf("cannot query Kubernetes%s: %w", f.inContext(), f.firstError())
 	}
-	return nil, "", errors.New("no workload" + f.where() + " is linked to the group; " + f.suggest(ctx))
+	problem := "no workload" + f.where() + " is linked to the group"
+	if choice != (Choice{}) {
+		problem = linkPhrases[via] + " selects no workload" + f.where()
+	}
+	if gap := f.describeGap(ctx); gap != "" {
+		problem += " (" + strings.ToLower(gap[:1]) + strings.TrimSuffix(gap[1:], ".") + ")"
+	}
+	if choice == (Choice{}) {
+		problem += "; " + f.suggest(ctx)
+	}
+	return nil, "", errors.New(problem)
 }
 
 func (f *finder) inContext() string {
@@ -121,11 +107,20 @@ func (f *finder) inContext() string {
 	return " in context " + humanize.Name(f.Context)
 }
 
+// searched returns the namespaces in which every readable kind was searched.
+func (f *finder) searched() []string {
+	if f.isNarrowed {
+		return []string{f.DefaultNamespace}
+	}
+	return f.scope
+}
+
 func (f *finder) where() string {
-	if f.scope[0] == "" {
+	scope := f.searched()
+	if scope[0] == "" {
 		return f.inContext()
 	}
-	return " in namespace " + humanize.Or(humanize.Names(f.scope)) + strings.Replace(f.inContext(), " in", " of", 1)
+	return " in namespace " + humanize.Or(humanize.Names(scope)) + strings.Replace(f.inContext(), " in", " of", 1)
 }
 
 func describeAll(all []*object) string {
@@ -138,95 +133,41 @@ func describeAll(all []*object) string {
 
 func flagFor(o *object) string { return humanize.ShellWord(o.Metadata.Namespace + "/" + o.resource()) }
 
-// gather runs a request in each namespace of the scope, for each of some values.
-func gather[T any](f *finder, values []string, request func(namespace, value string) ([]*T, error)) (all []*T, err error) {
-	var tasks []func() error
-	var mu sync.Mutex
-	for _, namespace := range f.scope {
-		for _, value := range values {
-			tasks = append(tasks, func() error {
-				found, err := request(namespace, value)
-				mu.Lock()
-				defer mu.Unlock()
-				all = append(all, found...)
-				return err
-			})
-		}
-	}
-	err = concurrently(tasks...)
-	return all, err
-}
-
 func distinct(all []*object) []*object {
 	slices.SortFunc(all, func(a, b *object) int { return strings.Compare(a.String(), b.String()) })
 	return slices.CompactFunc(all, func(a, b *object) bool { return a.String() == b.String() })
 }
 
 // chosen returns the workloads that the user's choice selects. A selector applies to pods too, because their labels are the better known.
-func (f *finder) chosen(ctx context.Context, c Choice) ([]*object, error) {
-	kinds, labels, fields := templateKinds, c.selector, ""
-	if c.selector == "" {
-		kinds, fields = []string{c.kind}, "metadata.name="+c.name
-	}
-	var found []*object
-	if c.kind != podKind {
-		var err error
-		found, err = gather(f, kinds, func(namespace, kind string) ([]*object, error) {
-			return f.objects(ctx, kind, namespace, labels, fields)
-		})
-		if err != nil || c.selector == "" {
-			return distinct(found), err
+func (f *finder) chosen(ctx context.Context, c Choice) []*object {
+	switch {
+	case c.selector != "":
+		found := f.followTemplates(ctx, f.workloads(ctx, templateKinds, c.selector, ""))
+		return distinct(append(found, f.owners(ctx, f.pods(ctx, c.selector, ""))...))
+	case c.kind == podKind:
+		return f.owners(ctx, f.pods(ctx, "", "metadata.name="+c.name))
+	case apiGroups[c.kind] != "" && c.group == "":
+		found := f.workloads(ctx, []string{c.kind}, "", "metadata.name="+c.name)
+		if len(found) > 0 || f.unread[c.kind] == nil && c.kind != argoRollout {
+			return f.followTemplates(ctx, found)
 		}
 	}
-	pods, err := gather(f, []string{podKind}, func(namespace, kind string) ([]*pod, error) {
-		return list[pod](ctx, f.Cluster, kind, namespace, labels, fields)
+	found := f.ownersWhere(ctx, func(p *pod) bool {
+		owner := p.Metadata.owner()
+		return owner.Name == c.name || isChildName(c.name, owner)
 	})
-	if err != nil {
-		return nil, err
-	}
-	owners, err := f.owners(ctx, pods)
-	return distinct(append(found, owners...)), err
-}
-
-// owners returns the workloads of some pods. A pod that no known kind of controller owns is its own workload.
-func (f *finder) owners(ctx context.Context, pods []*pod) (all []*object, err error) {
-	seen := make(map[string]bool)
-	for _, p := range pods {
-		top, uid := &object{kind: podKind, Metadata: p.Metadata}, cmp.Or(p.Metadata.owner().UID, p.Metadata.UID)
-		if top.Spec.Template.Spec = p.Spec; seen[uid] || len(seen) == maxAddresses {
-			continue
-		}
-		seen[uid] = true
-		for range 2 { // a ReplicaSet's Deployment, or a Job's CronJob
-			if owner := top.Metadata.owner(); apiGroups[owner.Kind] != "" {
-				next, err := f.object(ctx, owner.Kind, p.Metadata.Namespace, owner.Name)
-				if err != nil {
-					return nil, err
-				}
-				top = cmp.Or(next, top)
-			}
-		}
-		all = append(all, top)
-	}
-	return distinct(all), nil
+	return slices.DeleteFunc(found, func(o *object) bool { return !strings.EqualFold(o.kind, c.kind) || o.Metadata.Name != c.name })
 }
 
 // discover returns the workloads that the strongest link selects.
-func (f *finder) discover(ctx context.Context) ([]*object, link, error) {
+func (f *finder) discover(ctx context.Context) ([]*object, link) {
 	var all, addressed []*object
-	err := concurrently(func() (err error) {
-		all, err = gather(f, templateKinds, func(namespace, kind string) ([]*object, error) { return f.objects(ctx, kind, namespace, "", "") })
-		return err
-	}, func() (err error) {
-		addressed, err = f.byAddress(ctx)
-		return err
-	})
-	if err != nil {
-		return nil, "", err
-	}
-	identified, err := f.byMemberID(ctx, all)
+	var searching sync.WaitGroup
+	searching.Go(func() { all = f.workloads(ctx, templateKinds, "", "") })
+	searching.Go(func() { addressed = f.byAddress(ctx) })
+	searching.Wait()
 	where := func(fits func(*object) bool) []*object {
-		return distinct(slices.DeleteFunc(slices.Clone(all), func(o *object) bool { return !fits(o) }))
+		return slices.DeleteFunc(slices.Clone(all), func(o *object) bool { return !fits(o) })
 	}
 	annotated := where(func(o *object) bool { return lists(&o.Metadata, f.ID) || lists(&o.template().Metadata, f.ID) })
 	templated := where(func(o *object) bool { return len(o.template().Spec.containersOf(f.ID)) > 0 })
@@ -234,20 +175,47 @@ func (f *finder) discover(ctx context.Context) ([]*object, link, error) {
 	for _, candidates := range []struct {
 		found []*object
 		via   link
-	}{{annotated, byAnnotation}, {identified, byMemberID}, {templated, byTemplate}} {
+	}{{annotated, byAnnotation}, {f.byMemberID(ctx, all), byMemberID}, {templated, byTemplate}} {
+		found := f.followTemplates(ctx, candidates.found)
 		confirmed := slices.DeleteFunc(slices.Clone(addressed), func(a *object) bool {
-			return !slices.ContainsFunc(candidates.found, func(o *object) bool { return o.String() == a.String() })
+			return !slices.ContainsFunc(found, func(o *object) bool { return o.String() == a.String() })
 		})
 		switch {
 		case len(confirmed) > 0:
-			return confirmed, byAddress, err
-		case len(candidates.found) > 0 && candidates.via == byTemplate: // the address may be a proxy's, and the template a copy's
-			return append(candidates.found, addressed...), byTemplate, err
-		case len(candidates.found) > 0:
-			return candidates.found, candidates.via, err
+			return confirmed, byAddress
+		case len(found) > 0 && candidates.via == byTemplate: // the address may be a proxy's, and the template a copy's
+			return append(found, addressed...), byTemplate
+		case len(found) > 0:
+			return found, candidates.via
 		}
 	}
-	return addressed, byAddress, err
+	if len(addressed) > 0 || f.unread[podKind] != nil || !f.hasRead {
+		return addressed, byAddress
+	}
+	return f.discoverInPods(ctx)
+}
+
+// discoverInPods looks for the same links in the pods themselves, for the controllers whose templates cannot be read.
+func (f *finder) discoverInPods(ctx context.Context) ([]*object, link) {
+	linkOf := func(p *pod) link {
+		isInstance := func(m *member) bool { return m.InstanceID == p.name() }
+		switch {
+		case lists(&p.Metadata, f.ID):
+			return byAnnotation
+		case slices.ContainsFunc(f.members, isInstance):
+			return byMemberID
+		case len(p.Spec.containersOf(f.ID)) > 0:
+			return byTemplate
+		}
+		return ""
+	}
+	var via link
+	found := f.ownersWhere(ctx, func(p *pod) bool {
+		own := linkOf(p)
+		via = cmp.Or(via, own)
+		return own != ""
+	})
+	return found, via
 }
 
 func lists(m *metadata, group string) bool {
@@ -264,7 +232,7 @@ func (f *finder) recent() []*member {
 }
 
 // byAddress returns the workloads of the pods that had the members' addresses.
-func (f *finder) byAddress(ctx context.Context) ([]*object, error) {
+func (f *finder) byAddress(ctx context.Context) []*object {
 	var addresses []string
 	members := f.recent()
 	for _, m := range members {
@@ -272,12 +240,7 @@ func (f *finder) byAddress(ctx context.Context) ([]*object, error) {
 			addresses = append(addresses, a)
 		}
 	}
-	pods, err := gather(f, addresses, func(namespace, address string) ([]*pod, error) {
-		return list[pod](ctx, f.Cluster, podKind, namespace, "", "status.podIP="+address)
-	})
-	if err != nil {
-		return nil, err
-	}
+	pods := inParallel(addresses, func(address string) []*pod { return f.pods(ctx, "", "status.podIP="+address) })
 	pods = slices.DeleteFunc(pods, func(p *pod) bool { return !slices.ContainsFunc(members, p.hadAddress) })
 	// If the group has several workloads, the problem is in one that owns an affected partition.
 	affected := slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool {
@@ -300,7 +263,7 @@ var (
 
 // byMemberID returns the workloads whose pod names occur in the members' IDs. A StatefulSet's pod names are too ordinary to count in
 // a client ID.
-func (f *finder) byMemberID(ctx context.Context, all []*object) (found []*object, err error) {
+func (f *finder) byMemberID(ctx context.Context, all []*object) (found []*object) {
 	members := f.recent()
 	members = members[:min(len(members), maxAddresses)]
 	for _, o := range all {
@@ -309,10 +272,7 @@ func (f *finder) byMemberID(ctx context.Context, all []*object) (found []*object
 			fits := o.kind == statefulSet && isPrefix && ordinal.MatchString(rest)
 			if hash := replicaSetIn(m.InstanceID+" "+m.ClientID, o); hash != "" {
 				set, err := f.object(ctx, replicaSet, o.Metadata.Namespace, o.Metadata.Name+hash)
-				if err != nil {
-					return nil, err
-				}
-				fits = set != nil
+				fits = set != nil || err != nil // the ReplicaSet only tells copies apart
 			}
 			if fits {
 				found = append(found, o)
@@ -320,12 +280,12 @@ func (f *finder) byMemberID(ctx context.Context, all []*object) (found []*object
 			}
 		}
 	}
-	return distinct(found), nil
+	return found
 }
 
 // replicaSetIn returns the suffix of the ReplicaSet whose pod's name occurs in id, or "".
 func replicaSetIn(id string, o *object) string {
-	for o.kind == deployment && o.Metadata.Name != "" {
+	for o.children() == replicaSet && o.Metadata.Name != "" {
 		_, rest, found := strings.Cut(id, o.Metadata.Name)
 		if match := deploymentPod.FindStringSubmatch(rest); match != nil {
 			return match[1]
@@ -340,15 +300,16 @@ func replicaSetIn(id string, o *object) string {
 // together. The API server has no cache of events, so they are not listed across namespaces.
 func (f *finder) suggest(ctx context.Context) string {
 	const advice = "choose one with --workload"
-	if len(f.members) == 0 || f.members[0].leftAt == 0 || f.scope[0] == "" {
+	if len(f.members) == 0 || f.members[0].leftAt == 0 || f.searched()[0] == "" {
 		return advice
 	}
-	events, _ := gather(f, []string{"Event"}, func(namespace, kind string) ([]*event, error) { // the advice holds without them
-		return list[event](ctx, f.Cluster, kind, namespace, "", "reason=Killing")
+	events := inParallel(f.searched(), func(namespace string) []*event {
+		found, _ := list[event](ctx, f.Cluster, "Event", namespace, "", "reason=Killing") // the advice holds without them
+		return found
 	})
 	var names []string
 	for _, e := range events {
-		if delay := f.members[0].leftAt - e.last(); -skew <= delay && delay <= cleanStop && e.probe() == "" {
+		if delay := f.members[0].leftAt - e.last(); -skew <= delay && delay <= cleanStop && e.stopsContainer() {
 			names = append(names, humanize.Name(e.InvolvedObject.Name))
 		}
 	}

@@ -3,7 +3,11 @@ package workload
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"net/http"
 	"net/http/httptest"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -40,12 +44,16 @@ const longAgo = 9000
 type world struct {
 	Subject
 	lists map[string]array
+	logs  map[string]string
+	// intercept may answer a request in place of the API server, and reports whether it did.
+	intercept func(http.ResponseWriter, *http.Request) bool
+	choice    Choice
 }
 
 // newWorld returns a group with a critical finding that has no cause, or a healthy group if symptom is empty.
 func newWorld(symptom rootcause.Symptom, onset int) *world {
 	g := &api.Group{Group: "billing", ClientLibraries: []string{"Java"}, Diagnosis: &api.Diagnosis{}}
-	w := &world{Subject{ID: "billing", Group: g, Now: millis(0), Clock: humanize.Clock{Now: testNow, Zone: time.UTC}}, map[string]array{}}
+	w := &world{Subject: Subject{ID: "billing", Group: g, Now: millis(0), Clock: humanize.Clock{Now: testNow, Zone: time.UTC}}, lists: map[string]array{}}
 	if symptom != "" {
 		w.Onset, g.Diagnosis.Findings = millis(onset), []api.Finding{{
 			Kind: "stuck", Severity: "critical", Place: string(rootcause.UnknownPlace), Answer: &api.FindingAnswer{Why: "Unknown."},
@@ -134,20 +142,48 @@ func (w *world) member(address string, joined, left int) {
 }
 
 func (w *world) serve(t testing.TB) *Cluster {
-	snapshot := &recording.Snapshot{Lists: map[string]json.RawMessage{}}
-	for resource := range strings.FieldsSeq("pods events deployments replicasets statefulsets daemonsets cronjobs jobs horizontalpodautoscalers") {
+	snapshot := &recording.Snapshot{Lists: map[string]json.RawMessage{}, Logs: w.logs}
+	const builtIn = "pods events deployments replicasets statefulsets controllerrevisions daemonsets cronjobs jobs horizontalpodautoscalers"
+	for _, resource := range slices.AppendSeq(strings.Fields(builtIn), maps.Keys(w.lists)) {
 		text, err := json.Marshal(dict{"items": w.lists[resource]})
 		require.NoError(t, err)
 		snapshot.Lists[resource] = text
 	}
-	server := httptest.NewServer(recordedpods.Server(snapshot))
+	recorded := recordedpods.Server(snapshot)
+	server := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
+		if w.intercept == nil || !w.intercept(response, r) {
+			recorded.ServeHTTP(response, r)
+		}
+	}))
 	t.Cleanup(server.Close)
-	return &Cluster{Client: server.Client(), URL: server.URL}
+	return &Cluster{Client: server.Client(), URL: server.URL, DefaultNamespace: "shop"}
+}
+
+// refuse makes every request for some resources fail.
+func (w *world) refuse(code int, resources ...string) {
+	w.intercept = func(response http.ResponseWriter, r *http.Request) bool {
+		isRefused := slices.Contains(resources, path.Base(r.URL.Path))
+		if isRefused {
+			response.WriteHeader(code)
+		}
+		return isRefused
+	}
+}
+
+// last returns a part of the object that was added last.
+func (w *world) last(resource, part string) dict {
+	all := w.lists[resource]
+	return all[len(all)-1].(dict)[part].(dict)
+}
+
+// setOwner replaces the controller of the object that was added last.
+func (w *world) setOwner(resource, apiVersion, kind, name string) {
+	w.last(resource, "metadata")["ownerReferences"] = array{dict{"apiVersion": apiVersion, "kind": kind, "name": name, "uid": kind + name, "controller": true}}
 }
 
 // answer returns the parts of the answer on one line.
 func (w *world) answer(t testing.TB, c *Cluster) string {
-	found, err := Find(t.Context(), c, &w.Subject, Choice{})
+	found, err := Find(t.Context(), c, &w.Subject, w.choice)
 	if err != nil {
 		return "Not used: " + err.Error()
 	}
@@ -157,5 +193,5 @@ func (w *world) answer(t testing.TB, c *Cluster) string {
 		a = &api.Answer{Kind: f.Kind, Where: f.Answer.Where, Why: f.Answer.Why, Next: f.Answer.Next, Command: f.Answer.Command}
 	}
 	r.Complete(a, nil)
-	return fmt.Sprintf("%s Why %s Next %s %s Pods %s", a.Where, a.Why, a.Next, a.Command, a.Pods)
+	return fmt.Sprintf("%s%s %s Why %s Next %s %s Pods %s", a.Impact, strings.Join(a.Also, " "), a.Where, a.Why, a.Next, a.Command, a.Pods)
 }

@@ -1,24 +1,18 @@
 package workload
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"net/url"
 	"slices"
-	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/rules"
 )
 
-// These bound the logs that are read. A log that exceeds maxLogBytes is read at the onset and at its end.
+// These bound the logs that are read.
 const (
 	maxLogPods, maxLogContainers = 3, 2
-	maxLogBytes                  = 2 << 20
-	tailLines                    = 2000
 	logLead                      = 3 * minute
 	// recentLogs is the period that is read if the group has no problem.
 	recentLogs = 15 * minute
@@ -36,14 +30,14 @@ type Log struct {
 
 // affectedPods returns the pods whose logs may show the problem. It omits a failing pod that is not its cause, because that pod's
 // errors would be taken for the group's.
-func (w *Workload) affectedPods() (pods []*pod) {
+func (w *Workload) affectedPods() (pods []*pod, areFailing bool) {
 	if f := w.problem(); f != nil {
 		for _, number := range rules.FailingPods(w.problemOf(w.Group, f), w.facts) {
 			pods = append(pods, w.pods[number-1])
 		}
 	}
 	if len(pods) > 0 {
-		return pods
+		return pods, true
 	}
 	hasOwners := slices.ContainsFunc(w.members, func(m *member) bool { return m.isAffected })
 	for _, m := range w.members {
@@ -59,7 +53,7 @@ func (w *Workload) affectedPods() (pods []*pod) {
 			}
 		}
 	}
-	return pods
+	return pods, false
 }
 
 // logsFrom returns the time from which the logs are read.
@@ -74,91 +68,90 @@ func (w *Workload) logsFrom() int64 {
 func (w *Workload) Logs(ctx context.Context) []Log {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	var logs []*Log
+	pods, areFailing := w.affectedPods()
+	if len(pods) > maxLogPods && !areFailing { // pods that fail alike log alike
+		w.note(fmt.Sprintf("The logs of only %d of %d pods were read.", maxLogPods, len(pods)))
+	}
+	var reads []*logRead
 	var tasks []func() error
-	pods := w.affectedPods()
-	if w.Onset == 0 && len(pods) > maxLogPods {
-		w.gaps = append(w.gaps, fmt.Sprintf("The logs of only %d of %d pods were read.", maxLogPods, len(pods)))
-	}
 	for _, p := range pods[:min(len(pods), maxLogPods)] {
+		// The answer already says why these have no logs. A request to a lost node would also hang.
+		isTornDown := p.Status.Reason == "Evicted" || p.hasEnded() && w.wasStopped(p)
+		if isTornDown || w.nodeLostAt(p) != 0 {
+			continue
+		}
 		for _, r := range w.runsOf(p) {
-			log := &Log{Name: r.name, IsConsumer: len(p.consumers(w.ID)) == 1}
-			for _, m := range w.members {
-				if m.isCurrent && m.pod == p.name() {
-					log.Members = append(log.Members, m.ID)
-				}
-			}
-			logs, tasks = append(logs, log), append(tasks, func() (err error) {
-				log.Text, err = w.readLog(ctx, p, r)
-				return err
-			})
+			read := &logRead{Workload: w, pod: p, run: r}
+			reads = append(reads, read)
+			tasks = append(tasks, func() error { return read.read(ctx) })
 		}
 	}
-	err := concurrently(tasks...)
-	var read []Log
-	for _, log := range logs {
-		if len(log.Text) > 0 {
-			read = append(read, *log)
+	_ = concurrently(tasks...) // each read keeps its error
+	var logs []Log
+	var gaps []string
+	for _, read := range reads {
+		if gap := read.describeGap(); gap != "" {
+			gaps = append(gaps, gap)
+		}
+		if len(read.text) > 0 {
+			logs = append(logs, w.logOf(read))
 		}
 	}
-	if err != nil && len(read) == 0 {
-		w.gaps = append(w.gaps, "The logs could not be read: "+quoteSentence(err.Error()))
+	if len(gaps) > 0 {
+		w.note(gaps[0])
 	}
-	return read
+	if len(gaps) > 1 {
+		w.note(humanize.Count(len(gaps)-1, "other log") + " could not be read in full either.")
+	}
+	return logs
+}
+
+func (w *Workload) logOf(read *logRead) Log {
+	log := Log{Name: read.name, Text: read.text, IsConsumer: len(read.pod.consumers(w.ID)) == 1 && !read.isOfProxy}
+	for _, m := range w.members {
+		if m.isCurrent && m.pod == read.pod.name() {
+			log.Members = append(log.Members, m.ID)
+		}
+	}
+	return log
 }
 
 // run is one run of a container.
 type run struct {
-	name, container string
-	isPrevious      bool
+	name, container       string
+	isPrevious, isOfProxy bool
+	// startedAt is 0 if it is not known.
+	startedAt int64
 }
 
 // runsOf returns the runs that have a log, oldest first. During a back-off, the current and the previous log are the same.
 func (w *Workload) runsOf(p *pod) (all []run) {
-	statuses := slices.DeleteFunc(slices.Clone(p.Status.ContainerStatuses), func(s containerStatus) bool { return !slices.Contains(p.consumers(w.ID), s.Name) })
-	if t := w.troubleOf(p); t != nil && t.status != nil {
-		statuses = []containerStatus{*t.status}
+	statuses := slices.DeleteFunc(p.statuses(), func(s *containerStatus) bool { return !slices.Contains(p.consumers(w.ID), s.Name) })
+	t := w.troubleOf(p)
+	if t != nil && t.status != nil {
+		statuses = []*containerStatus{t.status}
 	} else if len(statuses) > 1 { // a container that fails by itself is not the consumer's
-		statuses = slices.DeleteFunc(statuses, func(s containerStatus) bool { return w.containerTrouble(p, &s) != nil })
+		statuses = slices.DeleteFunc(statuses, func(s *containerStatus) bool { return w.containerTrouble(p, s) != nil })
 	}
 	for _, s := range statuses[:min(len(statuses), maxLogContainers)] {
-		name := p.name()
+		current := run{name: p.name(), container: s.Name, isOfProxy: t != nil && t.isOfProxy}
 		if len(p.Spec.Containers)+len(p.Spec.InitContainers) > 1 {
-			name += "/" + s.Name
+			current.name += "/" + s.Name
 		}
 		if last := s.LastState.Terminated; last != nil && s.State.Terminated == nil && int64(last.FinishedAt) >= w.logsFrom() {
-			all = append(all, run{name, s.Name, true})
+			previous := current
+			previous.isPrevious, previous.startedAt = true, int64(last.StartedAt)
+			all = append(all, previous)
 		}
-		if s.State.Waiting == nil {
-			all = append(all, run{name, s.Name, false})
+		switch {
+		case s.State.Waiting != nil:
+			continue
+		case s.State.Running != nil:
+			current.startedAt = int64(s.State.Running.StartedAt)
+		case s.State.Terminated != nil:
+			current.startedAt = int64(s.State.Terminated.StartedAt)
 		}
+		all = append(all, current)
 	}
 	return all
-}
-
-func (w *Workload) readLog(ctx context.Context, p *pod, r run) ([]byte, error) {
-	fetch := func(key, value string) ([]byte, error) {
-		body, err := w.cluster.open(ctx, pathOf(podKind, p.Metadata.Namespace)+"/"+humanize.PathSegment(p.name())+"/log", url.Values{
-			"container": {r.container}, "previous": {fmt.Sprint(r.isPrevious)}, "timestamps": {"true"}, "limitBytes": {fmt.Sprint(maxLogBytes)}, key: {value},
-		})
-		if err != nil {
-			return nil, err
-		}
-		defer body.Close()
-		return io.ReadAll(io.LimitReader(body, maxLogBytes))
-	}
-	head, err := fetch("sinceTime", time.UnixMilli(w.logsFrom()).UTC().Format(time.RFC3339))
-	if len(head) > 0 && (head[0] < '0' || head[0] > '9') { // the kubelet reports a missing file with status 200
-		return nil, fmt.Errorf("%.200s", head)
-	}
-	if len(head) < maxLogBytes || w.Until != 0 {
-		return head, err
-	}
-	tail, err := fetch("tailLines", fmt.Sprint(tailLines))
-	head = head[:bytes.LastIndexByte(head, '\n')+1]
-	// The two parts may overlap.
-	if first, _, _ := bytes.Cut(tail, []byte("\n")); len(first) > 0 && bytes.Contains(head, first) {
-		head = head[:bytes.Index(head, first)]
-	}
-	return append(head, tail...), err
 }

@@ -24,7 +24,19 @@ const (
 	job         = "Job"
 	podKind     = "Pod"
 	autoscaler  = "HorizontalPodAutoscaler"
+
+	argoRollout   = "Rollout"
+	scaledObject  = "ScaledObject"
+	strimziPodSet = "StrimziPodSet"
 )
+
+// isCustom reports whether an API version belongs to a custom resource, whose group must have a dot.
+func isCustom(apiVersion string) bool { return strings.Contains(apiVersion, ".") }
+
+func groupOf(apiVersion string) string {
+	group, _, _ := strings.Cut(apiVersion, "/")
+	return group
+}
 
 // instant is a timestamp of the API, in Unix milliseconds.
 type instant int64
@@ -41,15 +53,22 @@ type metadata struct {
 	Labels, Annotations                  map[string]string
 	CreationTimestamp, DeletionTimestamp instant
 	OwnerReferences                      []reference
+	Finalizers                           []string
 }
 
 type reference struct {
-	Kind, Name, UID, FieldPath string
-	Controller                 bool
+	APIVersion, Kind, Name, UID, FieldPath string
+	Controller                             bool
 }
 
+// is reports whether the reference is to one of this package's kinds. OpenKruise, for example, has a StatefulSet of its own.
+func (r reference) is(kind string) bool {
+	return r.Kind == kind && (r.APIVersion == "" || groupOf(r.APIVersion) == groupOf(apiGroups[kind]))
+}
+
+// owner returns the controller, or the zero value. Older Strimzi releases do not mark a StrimziPodSet as the controller of its pods.
 func (m *metadata) owner() reference {
-	if i := slices.IndexFunc(m.OwnerReferences, func(r reference) bool { return r.Controller }); i >= 0 {
+	if i := slices.IndexFunc(m.OwnerReferences, func(r reference) bool { return r.Controller || r.Kind == strimziPodSet }); i >= 0 {
 		return m.OwnerReferences[i]
 	}
 	return reference{}
@@ -57,7 +76,12 @@ func (m *metadata) owner() reference {
 
 // object is a workload, one of its revisions or runs, or an autoscaler.
 type object struct {
-	kind     string
+	kind, apiVersion string
+	// isInferred is set if the object was not read, so that only its pods describe it. childKind is then the kind of the objects
+	// between it and its pods, if there are any.
+	isInferred bool
+	childKind  string
+
 	Metadata metadata
 	Spec     struct {
 		Replicas       *int
@@ -68,6 +92,8 @@ type object struct {
 		Suspend        bool
 		JobTemplate    struct{ Spec struct{ Template template } }
 		ScaleTargetRef reference
+		// WorkloadRef names the Deployment from which an Argo Rollout takes its template.
+		WorkloadRef reference
 	}
 	Status struct {
 		Conditions     []condition
@@ -78,6 +104,26 @@ type object struct {
 	Data     struct{ Spec struct{ Template template } }
 }
 
+// children returns the kind of the workload's revisions or runs, or "".
+func (o *object) children() string {
+	switch {
+	case o.childKind != "":
+		return o.childKind
+	case o.isInferred && isCustom(o.apiVersion):
+		return ""
+	}
+	return childKinds[o.kind]
+}
+
+var childKinds = map[string]string{
+	deployment: replicaSet, argoRollout: replicaSet, statefulSet: "ControllerRevision", daemonSet: "ControllerRevision", cronJob: job,
+}
+
+// hasStableNames reports whether a pod's replacement gets the same name, and so must wait until the pod is gone.
+func (o *object) hasStableNames() bool { return o.kind == statefulSet || o.kind == strimziPodSet }
+
+func (o *object) isScaledToZero() bool { return o.Spec.Replicas != nil && *o.Spec.Replicas == 0 }
+
 func (o *object) template() *template {
 	if o.kind == cronJob {
 		return &o.Spec.JobTemplate.Spec.Template
@@ -87,14 +133,19 @@ func (o *object) template() *template {
 
 // String returns a name such as "deployment shop/billing".
 func (o *object) String() string {
-	return strings.ToLower(o.kind) + " " + o.path()
+	return humanize.Escape(strings.ToLower(o.kind)) + " " + o.path()
 }
 
 // path returns the namespace and the name, such as shop/billing.
 func (o *object) path() string { return humanize.Name(o.Metadata.Namespace + "/" + o.Metadata.Name) }
 
 // resource returns the name that kubectl takes.
-func (o *object) resource() string { return strings.ToLower(o.kind) + "/" + o.Metadata.Name }
+func (o *object) resource() string {
+	if isCustom(o.apiVersion) {
+		return strings.ToLower(o.kind) + "." + groupOf(o.apiVersion) + "/" + o.Metadata.Name
+	}
+	return strings.ToLower(o.kind) + "/" + o.Metadata.Name
+}
 
 type selector struct {
 	MatchLabels      map[string]string
@@ -143,10 +194,20 @@ func (t *template) UnmarshalJSON(text []byte) error {
 }
 
 type podSpec struct {
-	Subdomain                     string
+	Subdomain, RestartPolicy      string
 	HostNetwork                   bool
 	TerminationGracePeriodSeconds *int64
 	Containers, InitContainers    []container
+	// Resources applies to all containers together (KEP-2837).
+	Resources resources
+}
+
+type resources struct{ Limits map[string]string }
+
+// lasting returns the containers that run as long as the pod: the regular ones, and the native sidecars.
+func (s *podSpec) lasting() []container {
+	isOneOff := func(c container) bool { return c.RestartPolicy != "Always" }
+	return slices.Concat(s.Containers, slices.DeleteFunc(slices.Clone(s.InitContainers), isOneOff))
 }
 
 // grace returns the termination grace period.
@@ -158,7 +219,7 @@ type container struct {
 	Name, Image, RestartPolicy string
 	Command, Args              []string
 	Env                        []struct{ Name, Value string }
-	Resources                  struct{ Limits map[string]string }
+	Resources                  resources
 }
 
 type pod struct {
@@ -177,12 +238,26 @@ func (p *pod) name() string { return p.Metadata.Name }
 
 func (p *pod) hasEnded() bool { return p.Status.Phase == "Failed" || p.Status.Phase == "Succeeded" }
 
-// isActive reports whether the pod counts as a replica.
-func (p *pod) isActive() bool { return !p.hasEnded() && p.Metadata.DeletionTimestamp == 0 }
+// isLive reports whether the pod has neither ended nor been deleted.
+func (p *pod) isLive() bool { return !p.hasEnded() && p.Metadata.DeletionTimestamp == 0 }
+
+// statuses returns the statuses of the containers that run as long as the pod.
+func (p *pod) statuses() (all []*containerStatus) {
+	for i := range p.Status.ContainerStatuses {
+		all = append(all, &p.Status.ContainerStatuses[i])
+	}
+	for i, s := range p.Status.InitContainerStatuses {
+		if slices.ContainsFunc(p.Spec.InitContainers, func(c container) bool { return c.Name == s.Name && c.RestartPolicy == "Always" }) {
+			all = append(all, &p.Status.InitContainerStatuses[i])
+		}
+	}
+	return all
+}
 
 type containerStatus struct {
 	Name, Image      string
 	RestartCount     int
+	Ready            bool
 	State, LastState struct {
 		Waiting    *struct{ Reason, Message string }
 		Running    *struct{ StartedAt instant }
@@ -222,8 +297,27 @@ func (e *event) container() string {
 	return name
 }
 
-// stopsPod reports whether the kubelet has killed a container because its pod ends.
-func (e *event) stopsPod() bool { return e.Reason == "Killing" && e.probe() == "" }
+// isOf reports whether the event is about a pod, and not about an earlier one of the same name.
+func (e *event) isOf(p *pod) bool { return e.InvolvedObject.UID == p.Metadata.UID }
+
+// stopsContainer reports whether the kubelet has killed a container together with its sandbox. It gives another message for a container
+// that it restarts in place, as after a failed probe or a resize (killContainer and computePodActions in kuberuntime).
+func (e *event) stopsContainer() bool {
+	return e.Reason == "Killing" && strings.Contains(e.Message, "Stopping container")
+}
+
+// restartReason returns a phrase that says why the kubelet has restarted a container whose pod was changed, or "".
+func (e *event) restartReason() string {
+	switch {
+	case e.Reason != "Killing":
+		return ""
+	case strings.Contains(e.Message, "resize requires restart"):
+		return "for a resize"
+	case strings.Contains(e.Message, "definition changed"):
+		return "after its container was changed in place"
+	}
+	return ""
+}
 
 // isProbeKill reports whether the kubelet has killed one of a pod's containers after a failed probe.
 func (e *event) isProbeKill(p *pod, container string) bool {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/evidence/applog"
 	"github.com/kraftside/kraftside/internal/facts/clients"
@@ -39,13 +40,17 @@ type Report struct {
 	w *Workload
 	// isPlace is set if the leading finding names the workload as the place of the fault.
 	isPlace bool
+	// dropped is set if the latest rollout has left messages behind in a topic.
+	dropped *droppedTopics
 }
 
 // Pod is one pod of a workload.
 type Pod struct {
 	Name string `json:"name"`
 	// Status is as in kubectl get pods.
-	Status   string `json:"status"`
+	Status string `json:"status"`
+	// Ready counts the containers that are ready, as in 1/2.
+	Ready    string `json:"ready"`
 	Restarts int    `json:"restarts"`
 	Revision int64  `json:"revision,omitempty"`
 	// Members holds the IDs of the current members in the pod.
@@ -94,14 +99,23 @@ func (r *Report) howFound() string {
 
 func (w *Workload) describePod(p *pod) Pod {
 	row := Pod{Name: p.name(), Status: cmp.Or(p.Status.Reason, p.Status.Phase)}
-	for _, s := range p.Status.ContainerStatuses {
-		switch row.Restarts += s.RestartCount; {
+	ready := 0
+	for _, s := range p.statuses() {
+		row.Restarts += s.RestartCount
+		if s.Ready && w.nodeLostAt(p) == 0 {
+			ready++
+		}
+		switch {
 		case p.Status.Reason != "":
 		case s.State.Waiting != nil:
 			row.Status = s.State.Waiting.Reason
 		case s.State.Terminated != nil:
 			row.Status = s.State.Terminated.Reason
 		}
+	}
+	row.Ready = fmt.Sprintf("%d/%d", ready, len(p.Spec.lasting()))
+	if t := w.troubleOf(p); t != nil && t.isInit && t.status.State.Waiting != nil {
+		row.Status = "Init:" + t.status.State.Waiting.Reason
 	}
 	if p.Metadata.DeletionTimestamp != 0 {
 		row.Status = "Terminating"
@@ -134,8 +148,12 @@ func (w *Workload) describeState(withExits bool) string {
 	switch {
 	case w.top.kind == cronJob:
 		text = w.describeRuns(len(active))
-	case len(active) == 0 && w.top.Spec.Replicas != nil && *w.top.Spec.Replicas == 0:
+	case len(active) == 0 && w.top.isScaledToZero():
 		text = "It is scaled to 0 replicas."
+	case len(active) == 0 && slices.ContainsFunc(w.pods, func(p *pod) bool { return !p.hasEnded() }):
+		text = "All of its pods are terminating."
+	case len(active) == 0 && len(w.pods) > 0:
+		text = "All of its pods have ended."
 	case len(active) == 0:
 		text = "It has no pods."
 	case len(active) == 1 && running == 1:
@@ -149,6 +167,7 @@ func (w *Workload) describeState(withExits bool) string {
 		clause, details := w.describeTroubles(troubles)
 		text = strings.TrimSpace(text + " " + clause + ". " + details)
 	}
+	text = shortanswer.Join(text, w.describeStranded(), w.describeUnready(), w.describePause())
 	if hasMembers := len(w.members) > 0 && w.members[0].isCurrent; hasMembers && len(w.memberPods) == 0 {
 		text += " No member could be matched to a pod."
 	}
@@ -195,6 +214,8 @@ func (w *Workload) timeline() (all []Event) {
 		switch s := scalingOf(e); {
 		case e.Reason == "Unhealthy" && e.probe() != "":
 			add(e.first(), "Pod "+humanize.Name(e.InvolvedObject.Name)+" first failed its "+e.probe()+" probe") // the message has the application's output
+		case e.Reason == "TaintManagerEviction" && strings.HasPrefix(e.Message, "Marking for deletion"):
+			add(e.last(), "Pod "+humanize.Name(e.InvolvedObject.Name)+" was marked for deletion because of its node's taint")
 		case e.Reason == "SuccessfulRescale":
 			add(e.last(), "The autoscaler reported: "+applog.Quoted(e.Message))
 		case s.set != "":

@@ -20,9 +20,14 @@ type revision struct {
 	previous *revision
 }
 
+// annotation returns one of the annotations that the Deployment controller and Argo Rollouts both give their ReplicaSets.
+func (o *object) annotation(name string) string {
+	return cmp.Or(o.Metadata.Annotations["rollout.argoproj.io/"+name], o.Metadata.Annotations["deployment.kubernetes.io/"+name])
+}
+
 func (w *Workload) findRevisions() {
 	for _, o := range w.children {
-		number, _ := strconv.ParseInt(o.Metadata.Annotations["deployment.kubernetes.io/revision"], 10, 64)
+		number, _ := strconv.ParseInt(o.annotation("revision"), 10, 64)
 		if o.Revision > 0 {
 			number, o.Spec.Template = o.Revision, o.Data.Spec.Template
 		}
@@ -35,7 +40,7 @@ func (w *Workload) findRevisions() {
 		r := w.revisions[i]
 		r.previous = w.revisions[i-1]
 		// A rollback gives an old object a new number.
-		if r.Metadata.Annotations["deployment.kubernetes.io/revision-history"] != "" || r.Metadata.CreationTimestamp < r.previous.Metadata.CreationTimestamp {
+		if r.annotation("revision-history") != "" || r.Metadata.CreationTimestamp < r.previous.Metadata.CreationTimestamp {
 			r.at = 0
 			if e := w.lastEvent(func(e *event) bool { s := scalingOf(e); return s.set == r.Metadata.Name && s.from == 0 }); e != nil {
 				r.at = e.last()
@@ -66,7 +71,7 @@ func (w *Workload) rolloutReplacing(podName string, at int64) *revision {
 		case r.at > latest:
 		case r.previous == nil || r.at == 0:
 			return nil
-		case w.top.kind == deployment && w.parentOf(podName) != r.object:
+		case w.top.children() == replicaSet && w.parentOf(podName) != r.object:
 			return r
 		case w.top.kind == statefulSet && successor != nil && w.revisionOf(successor) == r && int64(successor.Metadata.CreationTimestamp) >= at-skew:
 			return r
@@ -123,8 +128,8 @@ type scaling struct {
 	from, to int
 }
 
-// Kubernetes 1.32 swapped the two numbers.
-var scaledSet = regexp.MustCompile(`Scaled (?:up|down) replica set (\S+) (?:from (\d+) to (\d+)|to (\d+)(?: from (\d+))?)`)
+// Kubernetes 1.32 swapped the two numbers. Argo Rollouts adds the revision.
+var scaledSet = regexp.MustCompile(`Scaled (?:up|down) (?:replica set|ReplicaSet) (\S+) (?:\(revision \d+\) )?(?:from (\d+) to (\d+)|to (\d+)(?: from (\d+))?)`)
 
 func scalingOf(e *event) (s scaling) {
 	if e.Reason != "ScalingReplicaSet" {

@@ -139,6 +139,7 @@ func (m *member) address() string {
 const (
 	skew, longestSession    = podfacts.Skew, podfacts.LongestSession
 	rolloutLead, rolloutLag = podfacts.RolloutLead, podfacts.RolloutLag
+	eventLifetime           = podfacts.EventLifetime
 )
 
 // hadAddress reports whether a pod had a member's address when the member joined. An address outlives a container's restarts, an

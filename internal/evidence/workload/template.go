@@ -47,9 +47,9 @@ func (c *container) groups() (all []string) {
 
 // containersOf returns the names of the containers that name a group.
 func (s *podSpec) containersOf(group string) (names []string) {
-	for i := range s.Containers {
-		if slices.Contains(s.Containers[i].groups(), group) {
-			names = append(names, s.Containers[i].Name)
+	for _, c := range s.lasting() {
+		if slices.Contains(c.groups(), group) {
+			names = append(names, c.Name)
 		}
 	}
 	return names
@@ -84,6 +84,10 @@ func changes(before, after *template) (all []string) {
 	}
 	var others []string
 	for _, field := range changedKeys(old.Spec, next.Spec) {
+		if field == "resources" {
+			all = append(all, resourceChanges("the pod's ", old.Spec[field], next.Spec[field])...)
+			continue
+		}
 		if field != "containers" && field != "initContainers" {
 			others = append(others, humanize.Name(field))
 			continue
@@ -143,18 +147,23 @@ func containerChanges(a, b map[string]any) (all, others []string) {
 			all = append(all, verb+noun+humanize.And(humanize.Limit(names, 3)))
 		}
 	}
-	for _, kind := range []string{"limit", "request"} {
-		from, to := fields(fields(a["resources"])[kind+"s"]), fields(fields(b["resources"])[kind+"s"])
-		for _, name := range changedKeys(from, to) {
-			all = append(all, "changed the "+humanize.Name(name)+" "+kind+" from "+quantity(from[name])+" to "+quantity(to[name]))
-		}
-	}
+	all = append(all, resourceChanges("the ", a["resources"], b["resources"])...)
 	for _, field := range changedKeys(a, b) {
 		if field != "image" && field != "env" && field != "resources" {
 			others = append(others, humanize.Name(field))
 		}
 	}
 	return all, others
+}
+
+func resourceChanges(whose string, a, b any) (all []string) {
+	for _, kind := range []string{"limit", "request"} {
+		from, to := fields(fields(a)[kind+"s"]), fields(fields(b)[kind+"s"])
+		for _, name := range changedKeys(from, to) {
+			all = append(all, "changed "+whose+humanize.Name(name)+" "+kind+" from "+quantity(from[name])+" to "+quantity(to[name]))
+		}
+	}
+	return all
 }
 
 var digest = regexp.MustCompile(`(@sha256:[0-9a-f]{12})[0-9a-f]+`)

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
 )
 
-// Timeout limits each of the two phases: the search for the workload, and the reading of its logs.
+// Timeout limits each list, and the reading of the logs. The search for the workload and its pods may take three times as long.
 const Timeout = 10 * time.Second
 
 // Workload is what Kubernetes knows about a group's consumers.
@@ -29,8 +29,11 @@ type Workload struct {
 	revisions []*revision
 	// events holds the events of all these objects, and of the pods that are gone.
 	events []*event
-	// scaler is the autoscaler, or nil.
-	scaler *object
+	// hasEvents is set if the events could be read.
+	hasEvents bool
+	// scaler is the HorizontalPodAutoscaler, or nil. kedaErr says why it is not known whether there is a scaledObject.
+	scaler, scaledObject *object
+	kedaErr              error
 	// knowsAddresses is set if Kafka sees the pods' own addresses. memberPods holds the names of the pods that have held a member, and ""
 	// if a member's exit fits several of them.
 	knowsAddresses bool
@@ -42,9 +45,9 @@ type Workload struct {
 
 // Find returns the group's workload. The error says why there is none, and what to do.
 func Find(ctx context.Context, c *Cluster, s *Subject, choice Choice) (*Workload, error) {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, 3*Timeout)
 	defer cancel()
-	f := finder{Cluster: c, Subject: s, members: s.members()}
+	f := finder{Cluster: c, Subject: s, members: s.members(), unread: make(map[string]error)}
 	top, via, err := f.find(ctx, choice)
 	if err != nil {
 		return nil, err
@@ -52,6 +55,9 @@ func Find(ctx context.Context, c *Cluster, s *Subject, choice Choice) (*Workload
 	w := &Workload{Subject: s, cluster: c, top: top, via: via, members: f.members}
 	if err := w.load(ctx); err != nil {
 		return nil, fmt.Errorf("cannot read the pods of %s: %w", top, err)
+	}
+	if via != byFlag && via != byRule && via != byAddress { // another workload may fit as well
+		w.note(f.describeGap(ctx))
 	}
 	if last := w.departed(0, w.Now); w.Onset != 0 && w.Until == 0 && len(last) > 0 && len(w.Group.Members) == 0 {
 		w.Onset = min(w.Onset, last[0].leftAt) // the first message may have arrived much later
@@ -63,7 +69,12 @@ func Find(ctx context.Context, c *Cluster, s *Subject, choice Choice) (*Workload
 	return w, nil
 }
 
-var childKinds = map[string]string{deployment: replicaSet, statefulSet: "ControllerRevision", daemonSet: "ControllerRevision", cronJob: job}
+// note adds a sentence about something that was not read, unless it is empty.
+func (w *Workload) note(gap string) {
+	if gap != "" && !slices.Contains(w.gaps, gap) {
+		w.gaps = append(w.gaps, gap)
+	}
+}
 
 // tellingEvents omits the events that the pods' status has too, which are the majority.
 const tellingEvents = "reason!=Scheduled,reason!=FailedScheduling,reason!=Pulling,reason!=Pulled,reason!=Created,reason!=Started,reason!=BackOff"
@@ -74,22 +85,25 @@ const eventsTimeout = 4 * time.Second
 func (w *Workload) load(ctx context.Context) error {
 	top, namespace := w.top, w.top.Metadata.Namespace
 	labels, fields := top.Spec.Selector.String(), ""
-	switch top.kind {
-	case cronJob:
+	switch {
+	case top.children() == job:
 		labels = "job-name"
-	case podKind:
+	case top.kind == podKind:
 		fields = "metadata.name=" + top.Metadata.Name
 	}
 	var scalers []*object
-	var eventsErr error
+	var childrenErr, eventsErr error
 	err := concurrently(func() (err error) {
 		w.pods, err = list[pod](ctx, w.cluster, podKind, namespace, labels, fields)
 		return err
-	}, func() (err error) {
-		if kind := childKinds[top.kind]; kind != "" {
-			w.children, err = w.cluster.objects(ctx, kind, namespace, top.Spec.Selector.String(), "")
+	}, func() error {
+		if kind := top.children(); kind != "" {
+			w.children, childrenErr = w.cluster.objects(ctx, kind, namespace, top.Spec.Selector.String(), "")
 		}
-		return err
+		return nil
+	}, func() error {
+		w.findScaledObject(ctx)
+		return nil
 	}, func() error {
 		ctx, cancel := context.WithTimeout(ctx, eventsTimeout)
 		defer cancel()
@@ -99,16 +113,27 @@ func (w *Workload) load(ctx context.Context) error {
 		scalers, _ = w.cluster.objects(ctx, autoscaler, namespace, "", "") // nothing is claimed about its absence
 		return nil
 	})
+	w.hasEvents = eventsErr == nil
 	if eventsErr != nil {
-		w.gaps = append(w.gaps, "The events could not be read: "+humanize.Escape(eventsErr.Error())+".")
+		w.note(describeUnread("The events", eventsErr))
 	}
 	for _, s := range scalers {
 		if target := s.Spec.ScaleTargetRef; target.Kind == top.kind && target.Name == top.Metadata.Name {
 			w.scaler = s
 		}
 	}
+	if w.mayBePaused() {
+		w.note(describeUnread("KEDA's ScaledObjects", w.kedaErr) + " One of them may be paused.")
+	}
+	if top.isInferred {
+		w.note("The " + humanize.Name(top.kind) + " itself was not read, so its replica count is not known.")
+	}
 	// Selectors can overlap.
 	w.children = slices.DeleteFunc(w.children, func(o *object) bool { return o.Metadata.owner().UID != top.Metadata.UID })
+	if childrenErr != nil {
+		w.note(describeUnread("The "+top.children()+"s", childrenErr))
+		w.inferChildren()
+	}
 	w.pods = slices.DeleteFunc(w.pods, func(p *pod) bool { return p.Metadata.UID != top.Metadata.UID && !w.owns(p.Metadata.owner().UID) })
 	w.events = slices.DeleteFunc(w.events, func(e *event) bool { return !w.isAbout(&e.InvolvedObject) })
 	slices.SortFunc(w.pods, func(a, b *pod) int { return strings.Compare(a.name(), b.name()) })
@@ -139,12 +164,12 @@ const maxPrefix = 58
 // parentOf returns the object that gives its pods names like this one, or nil. It also works for a pod that is gone.
 func (w *Workload) parentOf(podName string) *object {
 	parents := []*object{w.top}
-	if w.top.kind == deployment || w.top.kind == cronJob {
+	if kind := w.top.children(); kind == replicaSet || kind == job {
 		parents = w.children
 	}
 	for _, o := range parents {
 		prefix, suffix := o.Metadata.Name+"-", onlyOrdinal
-		if o.kind != statefulSet {
+		if !o.hasStableNames() {
 			prefix, suffix = prefix[:min(len(prefix), maxPrefix)], randomSuffix
 		}
 		if rest, found := strings.CutPrefix(podName, prefix); found && suffix.MatchString(rest) {
@@ -170,8 +195,17 @@ func (w *Workload) numberOf(name string) int {
 	return 0
 }
 
+// isActive reports whether a pod counts as a replica. A deleted pod that does not go away still does, unless it has been replaced.
+func (w *Workload) isActive(p *pod) bool {
+	if p.Metadata.DeletionTimestamp == 0 || w.top.isScaledToZero() {
+		return p.isLive()
+	}
+	isStuck := w.isOverdue(p) || w.nodeLostAt(p) != 0
+	return isStuck && (w.top.hasStableNames() || !slices.ContainsFunc(w.pods, (*pod).isLive))
+}
+
 func (w *Workload) activePods() []*pod {
-	return slices.DeleteFunc(slices.Clone(w.pods), func(p *pod) bool { return !p.isActive() })
+	return slices.DeleteFunc(slices.Clone(w.pods), func(p *pod) bool { return !w.isActive(p) })
 }
 
 // lastEvent returns the latest event that fits, or nil.
@@ -200,7 +234,7 @@ func (w *Workload) findPods() {
 			continue
 		}
 		id := m.InstanceID
-		if w.top.kind != statefulSet {
+		if !w.top.hasStableNames() {
 			id += " " + m.ClientID
 		}
 		// The name ends at a word's end, and the workload's name starts it.

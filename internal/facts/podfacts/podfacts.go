@@ -18,6 +18,8 @@ const (
 	CannotStart   Cause = "cannotStart"
 	Unschedulable Cause = "unschedulable"
 	NodeDown      Cause = "nodeDown"
+	Terminating   Cause = "stuckTerminating"
+	Restarted     Cause = "restartedInPlace"
 	ScaledDown    Cause = "scaledDown"
 	Suspended     Cause = "suspended"
 	Evicted       Cause = "evicted"
@@ -34,6 +36,8 @@ type Facts struct {
 	MayBeCopy bool
 	// IsJob is set if no controller keeps a number of pods running: for a CronJob, a Job or a single pod.
 	IsJob, IsStatefulSet, IsScaledByKEDA bool
+	// IsPausedByKEDA is set if an annotation keeps KEDA from scaling the workload up.
+	IsPausedByKEDA bool
 	// IsSuspended is set for a suspended CronJob. CannotCreatePods is set if the workload has the condition ReplicaFailure.
 	IsSuspended, IsScaledToZero, CannotCreatePods bool
 	// FormerReplicas is the replica count before the last scale-down to 0, or 0 if no event shows it.
@@ -55,7 +59,7 @@ type Rollout struct{ Revision, At int64 }
 type Pod struct {
 	// StartedAt is when the kubelet accepted the pod, or 0. Revision is 0 if it is not known.
 	CreatedAt, StartedAt, Revision int64
-	// IsActive is set unless the pod has ended or is being deleted. IsRunning is set for the phase Running.
+	// IsActive is set unless the pod has ended, or is being deleted and can be replaced. IsRunning is set for the phase Running.
 	IsActive, IsRunning bool
 	// HeldMember is set if a current or former member has run in the pod.
 	HeldMember bool
@@ -68,6 +72,8 @@ type Trouble struct {
 	Cause Cause
 	// IsOfContainer is set unless the trouble precedes the containers. HasRestarted is set if that container is running again.
 	IsOfContainer, HasRestarted bool
+	// IsOfProxy is set if that container is a service mesh's proxy.
+	IsOfProxy bool
 	// IsLoop is set if the container keeps ending after short runs.
 	IsLoop bool
 	// EndedAt is when the container's last run ended, or 0. WasKilled is set if its exit code means SIGKILL.
@@ -128,14 +134,15 @@ const (
 	ScaleUp        Step = "scaleUp"
 	Resume         Step = "resume"
 	DescribeScaler Step = "describeScaler"
+	ResumeScaler   Step = "resumeScaler"
 )
 
 // These limit the facts that a sidecar accepts.
 const MaxPods, MaxMembers, MaxRollouts = 500, 2000, 100
 
 var (
-	troubleCauses = []Cause{"", OOMKilled, Crashed, ProbeFailed, ImagePull, CannotStart, Unschedulable, NodeDown}
-	exitCauses    = []Cause{"", OOMKilled, Crashed, ProbeFailed, ScaledDown, Evicted, PodDeleted, RolledOut}
+	troubleCauses = []Cause{"", OOMKilled, Crashed, ProbeFailed, ImagePull, CannotStart, Unschedulable, NodeDown, Terminating}
+	exitCauses    = []Cause{"", OOMKilled, Crashed, ProbeFailed, ScaledDown, Evicted, PodDeleted, RolledOut, NodeDown, Restarted}
 )
 
 // IsValid reports whether the facts are within the limits, refer only to their own pods, and have only causes that this release knows.

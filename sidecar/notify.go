@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"os"
 	"time"
 
 	"github.com/kraftside/kraftside/health"
@@ -31,6 +32,7 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 		ReportsCluster: s.server.handler.ReportsCluster, Diagnosis: s.server.handler.Diagnosis,
 		Checker: s.checker, Sender: n, PeerRecords: s.server.handler.PeerAlertRecords, GroupRules: s.groupRules,
 		Claims: &s.claims, PeerClaims: s.server.handler.PeerAlertClaims,
+		IsOnKubernetes: os.Getenv("KUBERNETES_SERVICE_HOST") != "", // the kubelet sets it in every container
 	}
 	tasks := map[string]func(context.Context){"alert evaluation": func(ctx context.Context) { s.evaluateAlerts(ctx, rules, n) }}
 	for name, send := range n.Senders() {

@@ -65,10 +65,12 @@ type Alert struct {
 	// Answer is what the alert says, from which Word sets the text fields.
 	Answer shortanswer.Parts `json:"-"`
 	// Explain is the command line that prints the whole answer. If it is set, it stands in for a step that is missing or too long.
-	Explain  string `json:"-"`
-	Summary  string `json:"summary"`
-	Evidence string `json:"evidence,omitempty"`
-	Remedy   string `json:"remedy,omitempty"`
+	Explain string `json:"-"`
+	// ExplainsMore is set if Explain reads evidence that the sidecar lacks, so that it precedes any other step.
+	ExplainsMore bool   `json:"-"`
+	Summary      string `json:"summary"`
+	Evidence     string `json:"evidence,omitempty"`
+	Remedy       string `json:"remedy,omitempty"`
 	// Command carries out the remedy. It is one line for a POSIX shell.
 	Command string `json:"command,omitempty"`
 	// Place is a rootcause.Place. It is empty for a pause, an informational finding and kraftside's own problem.

@@ -40,6 +40,8 @@ func (a *Alert) Word(date shortanswer.Dating) {
 	a.Remedy, a.Command = a.Answer.Text(shortanswer.Next, date), a.Answer.Text(shortanswer.Command, date)
 	if a.Remedy == "" {
 		refer(runExplain, "")
+	} else if a.ExplainsMore { // it comes first, because the step may end by introducing its command
+		a.Remedy = "Start with " + a.Explain + ". " + a.Remedy
 	}
 	omitBeyond(shortanswer.BestGuess)
 	refer(a.Remedy, a.Explain+" # prints the command")

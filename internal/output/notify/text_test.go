@@ -78,3 +78,13 @@ func TestWordOmitsTheAffectedGroupsLast(t *testing.T) {
 		assert.Equal(t, words <= 45, strings.HasSuffix(a.Summary, groups), "%+v", a)
 	}
 }
+
+func TestWordAlwaysNamesACommandThatExplainsMore(t *testing.T) {
+	for words := 1; words < 45; words++ {
+		a := worded(words, func(why *shortanswer.Parts) { why.Add(shortanswer.Suspect, shortanswer.BestGuess, "a pause or a hang") })
+		a.Class, a.Explain, a.ExplainsMore = Finding, "kraftside explain billing --pods", true
+		a.Word(shortanswer.Absolute)
+		assert.Contains(t, a.Remedy, a.Explain)
+		assert.LessOrEqual(t, a.Words(), MaxWords)
+	}
+}

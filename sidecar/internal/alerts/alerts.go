@@ -27,6 +27,8 @@ type Rules struct {
 	Config *config.Notify
 	// UIURL is the URL of the web UI, with a trailing slash.
 	UIURL string
+	// IsOnKubernetes is set if this process runs in a pod.
+	IsOnKubernetes bool
 	// Started is the time before which rebalances are not reported.
 	Started time.Time
 	// Checker returns a checker for a view.

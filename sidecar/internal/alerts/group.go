@@ -14,6 +14,8 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/output/notify"
+	"github.com/kraftside/kraftside/internal/rules"
+	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -106,6 +108,10 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 	if open != nil {
 		a.Incident, a.Kind = open.ID, cmp.Or(firingKind, open.AlertKind, s.Kind)
 		a.URL = o.link("incident", url.Values{"group": {d.Group}, "id": {open.ID}, "at": {strconv.FormatInt(open.Start, 10)}})
+	}
+	if rules.PodsMayExplain(rules.Kind(s.Kind), s.Cause, rootcause.Place(s.Place)) && o.mayRunInPods(d.Group, a.Labels) {
+		a.Explain += " --pods"
+		a.ExplainsMore = true
 	}
 	if s.SharedID != "" {
 		o.sharedCauses[a.Key] = s.SharedID
@@ -244,6 +250,7 @@ func tell(a *notify.Alert, i *incident.Incident) {
 		parts = shortanswer.LegacyParts(shortanswer.Answer(ended.Answer()))
 	}
 	a.Answer, a.Explain, a.ManualURL = slices.Clone(parts.Only(shortanswer.Suspect, shortanswer.Why)), "", findings.Kind(f.Kind).ManualURL()
+	a.ExplainsMore = false
 	a.Answer.Add(shortanswer.What, shortanswer.Essential, ended.Story()+describePeak(&i.Impact))
 	a.Answer.Add(shortanswer.Remark, shortanswer.Essential, describeOutcome(&ended))
 	a.Answer.Add(shortanswer.Next, shortanswer.Essential, "For a report, run:")

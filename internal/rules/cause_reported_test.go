@@ -107,6 +107,13 @@ var reportedCases = map[string]causeCase{
 	"a call fails, and the coordinator was not observed": {
 		change: reporting(haltUnobserved, facts.Failed, past(0, 0)), leads: "application", place: rootcause.UnknownPlace,
 	},
+	"the client gives up in a restart": {
+		changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: reporting(emptied, facts.ClientError, ofThread, single), leads: "brokerRestart",
+	},
+	"the handler fails in a restart": {
+		changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: reporting(emptied, facts.Failed, ofThread, single), leads: "crashed",
+	},
+	"the client gives up without a restart": {change: reporting(emptied, facts.ClientError, ofThread, single), leads: "crashed"},
 	"an ACL is deleted, and a call fails": {
 		changeLog: changeLog{appMayRead, []string{deleteACL(2)}}, change: reporting(haltAll, facts.Failed, past(0, 0)), leads: "accessRevoked",
 	},

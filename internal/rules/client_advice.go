@@ -13,13 +13,15 @@ import (
 // This file holds the remedies that follow from an application's log alone, whatever the brokers show.
 
 const (
-	fixOrRollBack    = "Fix that error, or roll back the deployment that introduced it."
-	fixRetriedError  = "Fix the error that it retries. If none is logged, the error handler may log it only at DEBUG."
-	restartConsumer  = "Fix that error, and then restart the consumer. Its process may still be running."
-	findConsumersEnd = "Search the application's log for the error that ended the consumer, and then restart the application."
-	takeAnotherDump  = "Take another thread dump. If the thread is in the same call, find out what it waits for."
-	limitBlockedCall = "Find out what that call waits for, and give it a timeout."
-	resolveDeadlock  = "Keep the dump, and restart the process, because a deadlock does not end by itself. Then make those threads " +
+	fixOrRollBack = "Fix that error, or roll back the deployment that introduced it."
+	// A broker closes the connection after a request of a version that KIP-896 has removed, and the client logs no more than that.
+	checkClientVersion = "If the broker disconnects each fetch, check for a client or a pinned version before 2.1, which Kafka 4.0 rejects."
+	fixRetriedError    = "Fix the error that it retries. If none is logged, the error handler may log it only at DEBUG."
+	restartConsumer    = "Fix that error, and then restart the consumer. Its process may still be running."
+	findConsumersEnd   = "Search the application's log for the error that ended the consumer, and then restart the application."
+	takeAnotherDump    = "Take another thread dump. If the thread is in the same call, find out what it waits for."
+	limitBlockedCall   = "Find out what that call waits for, and give it a timeout."
+	resolveDeadlock    = "Keep the dump, and restart the process, because a deadlock does not end by itself. Then make those threads " +
 		"take their locks in the same order."
 	checkNextMessages = "Before you skip a message, check that the next ones can be decoded. If not, check the latest consumer and " +
 		"producer releases, and the systems that the consumer calls."

@@ -52,6 +52,9 @@ var brokerRestarted = &question{metadataLog, func(q *inquiry) fact {
 		if b, exists := q.surroundings.image.Cluster().Broker(stops[0].Broker); exists && !b.Fenced {
 			clause += ", although it is back now"
 		}
+		if q.ask(gaveUpInOutage).is == isTrue {
+			return observed("The problem began when " + clause + ".")
+		}
 		return q.trigger(stops[0].at, clause)
 	}
 	if starts := q.restartsAtOnset(delta.BrokerUnfenced); len(starts) > 0 {

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -86,8 +87,38 @@ var connectionFailureReported = whenStanding(func(q *inquiry, e clientEvent) fac
 			return fact{}
 		}
 	}
-	return q.reported(e, "its client cannot connect to a broker").fixedBy(adviseOnClientError(e.Event, 0))
+	fix := adviseOnClientError(e.Event, 0)
+	// The Java client and librdkafka do not send a version that the broker does not offer.
+	if len(q.Members) > 0 && q.library().Libraries()&^(clients.Java|clients.Librdkafka) != 0 {
+		fix += " " + checkClientVersion
+	}
+	return q.reported(e, "its client cannot connect to a broker").fixedBy(fix)
 }, clientfacts.Unreachable, clientfacts.NotKafka)
+
+// A client with a limit on its retries stops for as long as its process lives.
+var gaveUpInOutage = &question{clientLog, func(q *inquiry) fact {
+	// KafkaJS reports a handler's error as its own too.
+	if _, handlerFails := q.standing(applicationErrors...); handlerFails {
+		return fact{}
+	}
+	for _, e := range q.clientEvents(clientfacts.ClientError, clientfacts.Unreachable, clientfacts.CoordinatorUnavailable) {
+		if !e.SparesProcess || !e.IsFinal || e.Since == 0 {
+			continue
+		}
+		for _, stop := range q.restartsAtOnset(brokerStopping...) {
+			// The controller fences a crashed broker only after its clients have noticed.
+			if (period{stop.at - lateCommitLimit, stop.at + longestRetries}).has(e.Last) {
+				return q.reported(e, fmt.Sprintf("its client gave up when broker %d went down", stop.Broker)).leading().at(inApplication).
+					fixedBy("Restart the consumer, whose process may still be running. Then make it retry for longer, or restart by itself.")
+			}
+		}
+	}
+	return fact{}
+}}
+
+// longestRetries is how long a client retries by default before it gives up, as with Java's default.api.timeout.ms and KafkaJS's
+// nested retries, with a margin.
+const longestRetries = 2 * minute
 
 var throttlingReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 	return q.reported(e, "the brokers throttle its client")

@@ -116,9 +116,9 @@ var clusterHypotheses = []hypothesis{{
 	Only: isFull, Logs: "GROUP_MAX_SIZE_REACHED",
 }, {
 	// Suspected if a current or preferred leader, or the coordinator, restarted when the problem began. Clients normally recover
-	// from that.
+	// from that. Supported if the client has logged that it gave up then.
 	Name: "brokerRestart", Title: "a client that did not recover from a broker restart", Symptoms: disrupting,
-	Requires: questions{brokerRestarted}, Logs: "errors since the broker's restart",
+	Requires: questions{brokerRestarted}, Logs: "errors since the broker's restart", Reported: gaveUpInOutage,
 }, {
 	// Suspected if the group got a new coordinator when it stopped, or just before its offsets went back.
 	Name: "coordinatorMoved", Title: "a coordinator move", Symptoms: symptoms{stalled, cannotJoin, rebalancing, repeating},

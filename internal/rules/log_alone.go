@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/facts/clients"
 )
 
 // This file says what an application's log reports if no cluster can be queried. It names no cause, because only the brokers show
@@ -121,6 +122,8 @@ func (s *logSign) advise(e *clientfacts.Event, logged *clientfacts.Facts) string
 	switch {
 	case e.Kind == clientfacts.PollTimeout:
 		return adviseOnPollSettings(logged, logged.Library) + " If the handler may be blocked, take a thread dump."
+	case e.Kind == clientfacts.Unreachable && logged.Library&(clients.Java|clients.Librdkafka) == 0:
+		return adviseOnClientError(e, 0) + " " + checkClientVersion
 	case e.SparesProcess && s.next == fixOrRollBack:
 		return "Fix that error, and then restart the consumer."
 	}

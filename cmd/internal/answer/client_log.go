@@ -52,6 +52,7 @@ var logConcerns = map[applog.Concern]string{
 	applog.RepeatedDrops:    "log reports dropped or skipped messages",
 	applog.SomeErrors:       "log has errors",
 	applog.OngoingErrors:    "log ends with errors",
+	applog.EndedConsumer:    "log has an error that ended a consumer",
 	applog.Deadlock:         "thread dump has a deadlock",
 }
 
@@ -82,10 +83,17 @@ func (e *Explanation) qualifyByLog() {
 	if e.ClientLog.Concern >= applog.OngoingErrors && (a.State == "info" || a.State == "idle") {
 		a.State = "unknown"
 	}
-	if e.ClientLog.Concern == applog.Deadlock {
-		a.Next = cmp.Or(a.Next, "Check whether that process is still running. A deadlock lasts until the process is restarted.")
+	a.Next = cmp.Or(a.Next, adviseOnConcern(e.ClientLog.Concern))
+}
+
+func adviseOnConcern(c applog.Concern) string {
+	switch c {
+	case applog.Deadlock:
+		return "Check whether that process is still running. A deadlock lasts until the process is restarted."
+	case applog.EndedConsumer:
+		return "Fix that error, and restart the consumer unless that has been done. Its process may still be running."
 	}
-	a.Next = cmp.Or(a.Next, "Check whether those entries concern messages. The brokers cannot tell a dropped message from a processed one.")
+	return "Check whether those entries concern messages. The brokers cannot tell a dropped message from a processed one."
 }
 
 func describeQuote(clock humanize.Clock, q *applog.Quote, log *applog.Report) string {

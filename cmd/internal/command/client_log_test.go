@@ -84,6 +84,14 @@ func TestClientLogIsSearchedWithoutProblem(t *testing.T) {
 	assertNoReassurance(t, runLine("explain payments -o wide"+server+failing).stdout)
 }
 
+func TestEndedConsumerIsNamedWithoutProblem(t *testing.T) {
+	server := " --server " + recorded.Serve(t, recorded.SixGroups)
+	log := repeatedLogFlag(t, "ERROR [Consumer clientId=c, groupId=payments] Stopping container due to an Error")
+	got := runJSON[answer.Explanation](t, "explain payments"+server+log).Answer
+	assert.Equal(t, "The brokers show no problem in payments, but its log has an error that ended a consumer.", got.What)
+	assert.Contains(t, got.Next, "restart the consumer")
+}
+
 func TestDeadlockIsNamed(t *testing.T) {
 	const dumps = " --client-log ../../../internal/evidence/applog/testdata/deadlocks/"
 	server := " --server " + recorded.Serve(t, recorded.SixGroups)

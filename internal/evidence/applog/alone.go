@@ -79,7 +79,8 @@ func (o *observation) judgeAlone() {
 	o.Repeats, o.IsFinal = o.lastsToEnd, o.IsFinal && (o.isNearEnd() || lastsSilently)
 	o.score = o.rateWithoutProblem()
 	isSpecific := !isGeneral(o.Kind) || o.Offset >= 0 && o.Count > 1
-	if mayLead := o.IsCrash || isSpecific && (o.Repeats || o.IsFinal); mayLead && o.score >= 0 {
+	lasts := o.Repeats || o.IsFinal
+	if mayLead := o.IsCrash || isSpecific && lasts; mayLead && o.score >= 0 {
 		o.score += aboveConcerns
 	}
 }

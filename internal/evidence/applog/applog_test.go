@@ -129,6 +129,7 @@ func TestWhatIsNotAFact(t *testing.T) {
 		"ERROR delivery failed: KafkaError{code=TOPIC_AUTHORIZATION_FAILED}", "WARN GET /list?offset=900: offset out of range",
 		"ERROR unable to decompress invoice.zip", "WARN image too large or too small", "INFO Pausing partitions maintenance job",
 		"ERROR redis: failed to dial after 5 attempts", "ERROR SSL handshake failed with audit.example.com:443", "WARN invalid group id 17",
+		"ERROR unsupported version 3 of the event in topic orders", "ERROR Task exception was never retrieved\nfuture: <Task finished coro=<refresh() done>",
 		"processed topic=orders partition=1 offset=90 error=<nil>", "shop eu prod a1 b2 INFO done orders-1@90 errors=0",
 		"WARN customer has no phone number topic=orders partition=1 offset=90", "ERROR failed to parse orders-1@95 consumer_group=audit",
 		"WARN Skipping record due to RecordDeserializationException in partition orders-1 at offset 95", "CRITICAL disk usage 91%",
@@ -330,15 +331,18 @@ func FuzzRead(f *testing.F) {
 		require.NoError(f, err)
 		f.Add(string(content[:min(len(content), 1500)]))
 	}
+	f.Add("\"a\" #1\n\tat a.B.c(B.java:1)\n\t- waiting to lock <0x1>\nFound one Java-level deadlock:\n\"a\":\n  which is held by \"a\"\nFound 1 deadlock.")
 	f.Add(started + every(now.Add(-30*time.Second), now, "ERROR orders-1@90 password=x"))
 	f.Fuzz(func(t *testing.T, text string) {
 		got := report(t, text)
-		lines := got.Notes
+		alone := read(t, NewSubjectAlone("", now), text).Finish(nil).ReportAlone(0, utc, true)
+		got.Quotes, got.Threads = append(got.Quotes, alone.Quotes...), append(got.Threads, alone.Threads...)
+		lines := append(got.Notes, alone.Notes...)
 		for _, q := range got.Quotes {
 			lines = append(append(lines, q.Source), q.Lines...)
 		}
 		for _, thread := range got.Threads {
-			lines = append(lines, thread.Name, thread.Frame, thread.Callee)
+			lines = append(append(lines, thread.Name, thread.Frame, thread.Callee), thread.Deadlock...)
 		}
 		for _, line := range lines {
 			require.False(t, humanize.ActsOnTerminal(line), "%q", line)

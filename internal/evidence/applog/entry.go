@@ -19,7 +19,7 @@ type entry struct {
 	at        logline.Time
 	isBound   bool // at is only a lower bound
 	owner     owner
-	// consumer is set if the entry's consumer must be told apart from others with the same owner.
+	// consumer distinguishes the entry's consumer from others with the same owner. It is 0 if the entry names none.
 	consumer consumerKey
 	group    int // see numberOfGroup
 

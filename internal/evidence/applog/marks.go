@@ -21,7 +21,8 @@ const (
 	aboutRegistry                   // the entry names a schema registry, or a schema that comes from one
 	endsProcess                     // the error is fatal
 	endsConsumer                    // a framework stops the consumer because of the error, and leaves the process running
-	sparesConsumer                  // despite endsConsumer, the error is that of a source task or of a consumer that was already stopping
+	sparesConsumer                  // despite endsConsumer, a source task has failed, or the consumer was already stopping
+	hasFailed                       // the consumer has stopped after such an error
 	skipsMessage                    // the application continues with the next message
 	dropsAtInfo                     // a routine entry says that a message was dropped
 	inKafkaContext                  // the entry is about Kafka, and not about another system with similar words
@@ -51,7 +52,10 @@ var markings = []struct {
 		from(librdkafka, "thrd:GroupCoordinator"),
 	}},
 	{mark: ofClient, identifies: clients.KafkaJS, phrases: []phrases{belowWarn(kafkaJS, `"logger":"kafkajs"`)}},
-	{mark: ofClient, identifies: clients.Aiokafka, phrases: []phrases{belowWarn(aiokafka, "aiokafka.consumer", "aiokafka.errors", "aiokafka.conn")}},
+	{mark: ofClient, identifies: clients.Aiokafka, phrases: []phrases{
+		belowWarn(aiokafka, "aiokafka.consumer", "aiokafka.conn"),
+		from(aiokafka, "aiokafka.errors"),
+	}},
 	{mark: ofClient, identifies: clients.Sarama, phrases: []phrases{belowWarn(sarama, "client/coordinator requesting")}},
 	{mark: ofClient, phrases: []phrases{
 		from(javaClient, "org.apache.kafka.common.errors"),
@@ -101,7 +105,8 @@ var markings = []struct {
 		from("Json.NET", "JsonReaderException"),
 		from("Ruby", "JSON::ParserError"),
 		from("OpenTelemetry Collector", "failed to unmarshal"),
-		from("gRPC", "failed to decode", "failed to parse"),
+		from("OpenSearch", "failed to decode"),
+		from("Elasticsearch", "failed to parse"),
 	}},
 	{mark: aboutCall, phrases: []phrases{
 		// Kafka Connect wraps every error in a ConnectException of its own.
@@ -143,6 +148,7 @@ var markings = []struct {
 		from(kafkaJS, "Crash: KafkaJSNonRetriableError", "Crash: KafkaJSProtocolError"),
 		from(aiokafka, "Unexpected error in coordinator routine"),
 	}},
+	{mark: hasFailed, phrases: []phrases{belowWarn(kafkaStreams, "from PENDING_ERROR to ERROR")}},
 	{mark: sparesConsumer, phrases: []phrases{from(kafkaConnect, "unrecoverable exception during shutdown")}},
 	{mark: skipsMessage, phrases: []phrases{from(kafkaStreams, "Skipping record")}},
 	{mark: isConfigNotice, phrases: []phrases{

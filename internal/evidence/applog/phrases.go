@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/clients"
 )
 
-// This file indexes the phrases of wordings.go and marks.go. Each phrase has a line of its library in testdata/phrases, and
+// This file indexes the phrases of wordings.go and marks.go. Each phrase has a line of its library in testdata/phrases.txt, and
 // TestPhrases checks that it matches there.
 
 // phrases is some texts that one library logs.

@@ -23,6 +23,8 @@ type stream struct {
 	entry entry
 	// entries counts the entries so far. lastJoin and lastResume are the numbers of the latest such entries.
 	entries, lastJoin, lastResume int64
+	// lastConsumerEnd counts the entries before the latest error for which a framework stopped a consumer.
+	lastConsumerEnd int64
 	// levelled counts the entries that have a level.
 	levelled int64
 
@@ -77,6 +79,9 @@ func (s *stream) beginEntry(l *logline.Line) {
 	s.findOwner(l.Body)
 	if e.marks&joins != 0 && e.owner != ofOtherGroup {
 		s.noteJoin(l.Body)
+	}
+	if e.marks&hasFailed != 0 { // Kafka Streams joins once more, only to shut down the other instances
+		s.lastJoin = min(s.lastJoin, cmp.Or(s.lastConsumerEnd, s.lastJoin))
 	}
 	if e.marks&resumes != 0 && e.owner != ofOtherGroup {
 		s.lastResume = s.entries
@@ -147,7 +152,7 @@ func (s *stream) endEntry() {
 	}
 	key := clusterKey{stream: s, kind: kind, form: e.at.Form, isBound: e.isBound, owner: e.owner, position: position{offset: -1}}
 	if e.marks&(endsConsumer|sparesConsumer) == endsConsumer {
-		e.isCrash, e.endsThread = true, true
+		e.isCrash, e.endsThread, s.lastConsumerEnd = true, true, s.entries-1
 	}
 	key.isCrash, key.isFatal = e.isCrash, e.isFatal || e.marks&endsProcess != 0
 	key.endsThread, key.consumer, key.group = e.isCrash && e.endsThread, e.consumer, e.group

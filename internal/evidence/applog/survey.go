@@ -19,6 +19,8 @@ const (
 	SomeErrors
 	// OngoingErrors is an error that still recurs near the end of the log, or a crash there.
 	OngoingErrors
+	// EndedConsumer is an error that has ended a consumer of the group, which has not joined since.
+	EndedConsumer
 	// Deadlock is a deadlock that holds up a thread which may be the consumer's.
 	Deadlock
 )
@@ -44,6 +46,8 @@ func (o *observation) concern() Concern {
 	case c.level == logline.Info && recurs:
 		return RepeatedDrops
 	case c.level == logline.Info:
+	case o.SparesProcess && o.IsFinal && !o.IsAnonymous:
+		return EndedConsumer
 	case c.isFailure && o.isNearEnd() && (recurs || o.IsCrash):
 		return OngoingErrors
 	case c.isFailure && (recurs || o.isNearEnd()):

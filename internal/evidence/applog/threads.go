@@ -44,8 +44,9 @@ func (s *stream) dumpNamesGroup() bool {
 }
 
 func (s *stream) isNamedForGroup(t *thread) bool {
+	hasGroupsName := s.group != "" && t.name == s.group
 	// Kafka Streams and Kafka Connect derive the names of threads and of clients from each other.
-	return t.name == s.group && s.group != "" || s.byClientID[t.name] != nil || s.byClientID[t.name+"-consumer"] != nil ||
+	return hasGroupsName || s.byClientID[t.name] != nil || s.byClientID[t.name+"-consumer"] != nil ||
 		s.byClientID[strings.Replace(t.name, "task-thread-", "connector-consumer-", 1)] != nil
 }
 

@@ -42,8 +42,8 @@ var wordings = []wording{
 		}},
 	{kind: facts.UnsupportedProtocol, phrases: []phrases{
 		from(javaClient, "does not support the new CONSUMER group protocol", "does not support the share group protocol",
-			"does not support the STREAMS group protocol"),
-		from(librdkafka, "ConsumerGroupHeartbeat fatal error: Local: Required feature", "ConsumerGroupHeartbeat fatal error: Broker: API version"),
+			"does not support the STREAMS group protocol", "does not support CONSUMER_GROUP_HEARTBEAT"),
+		from(librdkafka, "ConsumerGroupHeartbeat fatal error: Broker: API version"),
 	}},
 	// The name UNSUPPORTED_VERSION is no phrase, because an application says the same about the version of a message.
 	{kind: facts.UnsupportedVersion, phrases: []phrases{
@@ -163,7 +163,7 @@ var wordings = []wording{
 		from(librdkafka, "Connect to ipv4#", "Connect to ipv6#", "Connection setup timed out", "brokers are down", "in state CONNECT",
 			"Local: Broker transport failure", "Local: Host resolution failure", "request(s) timed out: disconnect"),
 		belowWarn(librdkafka, "in state APIVERSION_QUERY", "broker might require SASL authentication"),
-		from(sarama, "Failed to connect to broker", "run out of available brokers"),
+		from(sarama, "Failed to connect to broker", "run out of available brokers", "error processing FetchRequest: EOF"),
 		from(franzGo, "unable to dial", "broker closed the connection immediately"),
 		from(kafkaGo, "failed to dial: failed to open connection", "Unable to establish connection to consumer group coordinator"),
 		from(kafkaPython, "KafkaConnectionError", "NoBrokersAvailable"),

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// This file finds out what a column or a JSON field holds. testdata/README.md has the layouts that the names come from.
+// This file finds out what a column or a JSON field holds. test/logforms has the layouts that the names come from.
 
 // role is what a field holds.
 type role uint8
@@ -31,7 +31,7 @@ var names = [roleCount][]string{
 	message:    {"textpayload", "message", "msg", "log", "line", "content", "raw", "body", "logmessage", "text"},
 	timestamp:  {"timestamp", "time", "date", "datetime", "ts", "timestamputc", "timegenerated", "realtimetimestamp"},
 	level:      {"level", "loglevel", "levelname", "lvl", "severitytext", "severity", "status"},
-	instance:   {"podname", "pod", "logstreamname", "logstream", "hostname", "host"},
+	instance:   {"podname", "pod", "tags", "logstreamname", "logstream", "hostname", "host"},
 	process:    {"containername", "container", "servicename", "service", "syslogidentifier"},
 	errorClass: {"type", "kind", "exceptionclass", "errorname", "errname", "thrownname"},
 	// The last ones are the whole error, in a field of its own.

@@ -76,6 +76,12 @@ func (r *record) set(f field, text []byte) {
 		}
 		return
 	case instance, process:
+		if strings.EqualFold(f.name, "tags") { // Datadog's host is the node
+			var isPod bool
+			if text, isPod = bytes.CutPrefix(text, []byte("pod_name:")); !isPod {
+				return
+			}
+		}
 		text = bytes.Trim(text[:min(len(text), maxName)], `"`) // Datadog quotes these twice
 	}
 	if isPreferred || f.role == timestamp {

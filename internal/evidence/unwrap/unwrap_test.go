@@ -64,6 +64,16 @@ func TestPrefixesKeepProcessesApart(t *testing.T) {
 	))
 }
 
+func TestRecordsNameTheirProcess(t *testing.T) {
+	for export, want := range map[string]string{
+		`[{"host":"node-1","service":"app","message":"a","tags":["env:prod","pod_name:app-0"]}]`:           "app-0 app> a",
+		`[{"host":{"name":"node-1"},"kubernetes":{"pod":{"name":"app-0"}},"message":"a","tags":["x"]}]`:    "app-0> a",
+		`{"result":[{"stream":{"pod":"app-0","container":"app"},"values":[["1798941600000000000","a"]]}]}`: "app-0 app> a",
+	} {
+		assert.Equal(t, []string{want}, linesOf(t, export))
+	}
+}
+
 func TestNewestFirstAcrossMidnight(t *testing.T) {
 	want := []string{"23:59:58 INFO a", "23:59:59 ERROR b", "\tat x.Y.z(Y.java:1)", "00:00:01 INFO c"}
 	assert.Equal(t, want, linesOf(t, want[3], want[2], want[1], want[0]), "reversed by line")

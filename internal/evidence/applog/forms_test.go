@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -110,4 +111,14 @@ func TestUnknownFormsAreReported(t *testing.T) {
 	withBanner := strings.Repeat(" =====|_|======\n", 5) + started + every(joinedAt, now, "INFO GET /health 200")
 	assert.Empty(t, report(t, withBanner).Notes)
 	assert.NotContains(t, read(t, billing(), "secret text\n").Finish(nil).Report(nil, utc, false).Notes[0], "secret")
+}
+
+func TestLogsThatAreTooLargeToSortAreReported(t *testing.T) {
+	padding := "INFO " + strings.Repeat("x", 60<<10)
+	large := every(now.Add(-3*time.Hour), now, padding)
+	assert.Empty(t, report(t, large).Notes)
+	assert.Contains(t, report(t, large+started).Notes[0], "app.log is not in order of time, and is too large to sort")
+	lines := strings.SplitAfter(large, "\n")
+	slices.Reverse(lines)
+	assert.Regexp(t, `^app.log starts with its newest line, .* its first \d+ lines were read`, report(t, strings.Join(lines, "")).Notes[0])
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/evidence/unwrap"
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
 )
 
@@ -57,12 +56,12 @@ func (n *notes) aboutFile(f *file) string {
 
 // aboutUnread says if a file may hold evidence that was not used.
 func (n *notes) aboutUnread(f *file) string {
-	name, limit := humanize.Escape(f.name), humanize.Size(unwrap.MaxSorted)
+	name := humanize.Escape(f.name)
 	switch {
 	case f.IsCut:
-		return fmt.Sprintf("%s starts with its newest line, so only its first %s of messages were read. Export a shorter period.", name, limit)
+		return fmt.Sprintf("%s starts with its newest line, and is too large to sort. Only its first %d lines were read.", name, f.lines)
 	case f.IsUnsorted && f.stepsBack:
-		return fmt.Sprintf("%s is not in order of time, and only its first %s of messages could be sorted. Export a shorter period.", name, limit)
+		return name + " is not in order of time, and is too large to sort, so a cause may have been missed. Pass a shorter period."
 	case n.namesCause || !f.isMostlyOpaque():
 		return ""
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/kraftside/kraftside/internal/evidence/logline"
 )
 
-// MaxSorted is the memory in which lines are put in order of time. It holds about 200,000 lines.
-const MaxSorted = 48 << 20
+// maxSorted is the memory in which lines are put in order of time. It holds about 150,000 lines.
+const maxSorted = 48 << 20
 
 // errEnough ends the reading of an input whose remaining lines are older than those that were read.
 var errEnough = errors.New("the rest of the input is skipped")
@@ -83,7 +83,7 @@ func (s *sorter) add(line *Line) error {
 	e.source = cmp.Or(s.number(parsed.Source), e.wrapperSource)
 	s.hasServiceTimes = s.hasServiceTimes || line.Time.Form != logline.Absent
 	s.entries = append(s.entries, e)
-	s.size += int(unsafe.Sizeof(e))
+	s.size += 2 * int(unsafe.Sizeof(e)) // the list is copied when it grows
 	return s.checkSize()
 }
 
@@ -103,7 +103,7 @@ func (s *sorter) extend(line *Line) error {
 }
 
 func (s *sorter) checkSize() error {
-	if s.size <= MaxSorted {
+	if s.size <= maxSorted {
 		return nil
 	}
 	s.latestSource = slices.Clone(s.names[s.entries[len(s.entries)-1].wrapperSource])

@@ -29,9 +29,9 @@ type Line struct {
 type Summary struct {
 	// IsBinary is set if the input is not text, so that nothing was read.
 	IsBinary bool
-	// IsUnsorted is set if the input exceeds MaxSorted. The lines past that limit were yielded in the input's order.
+	// IsUnsorted is set if the input exceeds the 48 MiB that can be sorted. The lines past that limit were yielded in the input's order.
 	IsUnsorted bool
-	// IsCut is set if the input exceeds MaxSorted and starts with its newest line. The lines past that limit were skipped.
+	// IsCut is set if the input exceeds the 48 MiB that can be sorted and starts with its newest line. The lines past that limit were skipped.
 	IsCut bool
 }
 

@@ -126,7 +126,7 @@ func (l *timedLines) Read(b []byte) (int, error) {
 }
 
 func TestInputPastTheSortLimit(t *testing.T) {
-	const total = MaxSorted>>10 + 1000
+	const total = maxSorted>>10 + 1000
 	start := time.Date(2027, 1, 3, 2, 0, 0, 0, time.UTC)
 	lines, summary, err := unwrapped(&timedLines{left: total, at: start, step: time.Second})
 	require.NoError(t, err)

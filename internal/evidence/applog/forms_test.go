@@ -108,6 +108,7 @@ func TestUnknownFormsAreReported(t *testing.T) {
 	} {
 		assert.Contains(t, report(t, log).Notes, note+want)
 	}
+	assert.Contains(t, report(t, "Date,Host\n2027-01-02T00:03:00Z,a\n").Notes[0], "is a table without a column such as message")
 	withBanner := strings.Repeat(" =====|_|======\n", 5) + started + every(joinedAt, now, "INFO GET /health 200")
 	assert.Empty(t, report(t, withBanner).Notes)
 	assert.NotContains(t, read(t, billing(), "secret text\n").Finish(nil).Report(nil, utc, false).Notes[0], "secret")

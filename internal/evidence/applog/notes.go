@@ -62,7 +62,11 @@ func (n *notes) aboutUnread(f *file) string {
 		return fmt.Sprintf("%s starts with its newest line, and is too large to sort. Only its first %d lines were read.", name, f.lines)
 	case f.IsUnsorted && f.stepsBack:
 		return name + " is not in order of time, and is too large to sort, so a cause may have been missed. Pass a shorter period."
-	case n.namesCause || !f.isMostlyOpaque():
+	case n.namesCause:
+		return ""
+	case f.LacksMessages:
+		return name + " is a table without a column such as message, so it was read as text. Export the messages too, or rename their column."
+	case !f.isMostlyOpaque():
 		return ""
 	}
 	note := fmt.Sprintf("Errors in %s may have been missed: no timestamp or level was recognized in %d of its %s", name,

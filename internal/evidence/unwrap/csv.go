@@ -18,11 +18,24 @@ type header struct {
 	end       int
 	delimiter rune
 	columns   []field
+	// isSpaced is set if a space follows each delimiter.
+	isSpaced bool
 }
 
-// findHeader returns nil unless one of the first lines names a column of messages.
+func (h *header) has(wanted role) bool {
+	return slices.ContainsFunc(h.columns, func(f field) bool { return f.role == wanted })
+}
+
+// isOfLog reports whether the columns are those of a log, even if none has the messages.
+func (h *header) isOfLog() bool {
+	if len(h.columns) == 1 { // a line of a log can be a single word such as "log" too
+		return slices.Contains([]string{"message", "@message", "@timestamp"}, strings.ToLower(h.columns[0].name))
+	}
+	return h.has(timestamp) || h.has(message) && (h.has(level) || h.has(instance))
+}
+
+// findHeader returns nil unless one of the first lines names the columns of a log.
 func findHeader(sample []byte) *header {
-	const maxTitleLines = 10
 	end, number := 0, 0
 	for line := range bytes.Lines(sample) {
 		end += len(line)
@@ -31,8 +44,10 @@ func findHeader(sample []byte) *header {
 			break
 		}
 		for _, delimiter := range ",;\t" {
-			if columns := parseHeader(line, delimiter); columns != nil {
-				return &header{end, delimiter, columns}
+			h := &header{end: end, delimiter: delimiter, columns: parseHeader(line, delimiter)}
+			h.isSpaced = delimiter != '\t' && bytes.Contains(line, []byte{byte(delimiter), ' '})
+			if h.isOfLog() {
+				return h
 			}
 		}
 	}
@@ -52,15 +67,6 @@ func parseHeader(line []byte, delimiter rune) (columns []field) {
 			return nil
 		}
 		columns = append(columns, classify(name))
-	}
-	has := func(wanted role) bool {
-		return slices.ContainsFunc(columns, func(f field) bool { return f.role == wanted })
-	}
-	// A line of a log can be a single word such as "log" too.
-	isOnlyMessages := len(columns) == 1 && strings.EqualFold(strings.TrimPrefix(columns[0].name, "@"), "message")
-	isTable := has(timestamp) || has(level) || has(instance) || isOnlyMessages
-	if !has(message) || !isTable {
-		return nil
 	}
 	return columns
 }
@@ -85,6 +91,7 @@ func readCSV(input *bufio.Reader, h *header, add func(*Line) error) error {
 	}
 	var left int64
 	rows := newCSVReader(&limitedReader{r: input, left: &left, err: errLongRow}, h.delimiter)
+	rows.TrimLeadingSpace = h.isSpaced
 	var r record
 	var cell []byte
 	var unwrapper wrapperReader

@@ -13,13 +13,25 @@ import (
 
 var errIncompleteJSON = errors.New("its JSON ends in the middle of a value")
 
+// findJSONExport returns where an export begins, or -1. A title, a command or a Markdown fence may precede it, but no line of a log.
+func findJSONExport(sample []byte) (start int) {
+	for range maxTitleLines + 1 {
+		line, _, hasNext := bytes.Cut(sample[start:], []byte("\n"))
+		if hasAnyPrefix(bytes.TrimSpace(line), "{", "[") && isJSONExport(sample[start:]) {
+			return start
+		}
+		if _, found := findAnchor(line); found != noAnchor || !hasNext {
+			break
+		}
+		start += len(line) + 1
+	}
+	return -1
+}
+
 // isJSONExport reports whether an input is a JSON document with records, or a sequence of a log service's records. An application's own
 // JSON lines are text.
 func isJSONExport(sample []byte) bool {
 	sample = bytes.TrimSpace(sample)
-	if !hasAnyPrefix(sample, "{", "[") {
-		return false
-	}
 	var records, wrapped int
 	var w jsonWalker
 	w.emit = func(r *record, isInArray bool) error {

@@ -29,6 +29,8 @@ type Line struct {
 type Summary struct {
 	// IsBinary is set if the input is not text, so that nothing was read.
 	IsBinary bool
+	// LacksMessages is set for a table in which no column is known to hold the messages. It was read as text.
+	LacksMessages bool
 	// IsUnsorted is set if the input exceeds the 48 MiB that can be sorted. The lines past that limit were yielded in the input's order.
 	IsUnsorted bool
 	// IsCut is set if the input exceeds the 48 MiB that can be sorted and starts with its newest line. The lines past that limit were skipped.
@@ -40,6 +42,8 @@ const (
 	MaxLine = 64 << 10
 	// sampleSize is how much of an input decides its format.
 	sampleSize = 256 << 10
+	// maxTitleLines is the number of lines that may precede a table or a JSON document.
+	maxTitleLines = 10
 )
 
 // Reader unwraps texts. The zero value is ready to use. It is not safe for concurrent use.
@@ -63,11 +67,15 @@ func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
 	}
 	r.sorter.reset(take)
 	var err error
-	if header := findHeader(sample); header != nil {
+	header, jsonStart := findHeader(sample), findJSONExport(sample)
+	switch {
+	case header != nil && header.has(message):
 		err = readCSV(&r.input, header, r.sorter.add)
-	} else if isJSONExport(sample) {
+	case jsonStart >= 0:
+		_, _ = r.input.Discard(jsonStart) // the bytes are buffered
 		err = r.readJSON()
-	} else {
+	default:
+		r.sorter.summary.LacksMessages = header != nil
 		err = readText(&r.input, detectPrefix(sample), &r.sorter)
 	}
 	r.sorter.flush()

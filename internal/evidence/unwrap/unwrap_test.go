@@ -80,10 +80,12 @@ func TestNewestFirstAcrossMidnight(t *testing.T) {
 	assert.Equal(t, want, linesOf(t, want[3], want[1], want[2], want[0]), "reversed by entry")
 }
 
-func TestTables(t *testing.T) {
+func TestExportsAsPeopleSaveThem(t *testing.T) {
 	want := []string{"2027-01-03 02:00:00 INFO a, b", "2027-01-03 02:00:01 INFO c", "2027-01-03 02:00:02 INFO d"}
 	for name, rows := range map[string][]string{
 		"title and empty rows": {"Exported logs,,", "", "Date , Message,", "2027-01-03T02:00:00Z,\"" + want[0] + "\",", ",,", "," + want[1], "," + want[2]},
+		"spaces":               {"time, message", `1798941600000, "` + want[0] + `"`, "1798941601000, " + want[1], "1798941602000, " + want[2]},
+		"JSON in a fence":      {"$ aws logs get-log-events", "```json", `["` + strings.Join(want, `", "`) + `"]`},
 		"unquoted":             {"time,message", "1798941600000," + want[0], "1798941601000," + want[1], "1798941602000," + want[2]},
 		"rounded times":        {"timestamp\tmessage", "1.79894E+12\t" + want[2], "1.79894E+12\t" + want[1], "1.79894E+12\t" + want[0]},
 		"only messages":        {"@message", `"` + want[2] + `"`, want[1], `"` + want[0] + `"`},

@@ -258,6 +258,9 @@ test-node: ## run the chart and three brokers under a real kubelet, with failing
 test-pods: ## break consumers under a real kubelet, and check explain --pods (needs what test-node needs; 30 minutes; FLAGS=-record replaces the recordings)
 	$(TEST) -tags node -count 1 -v -run '^TestPods$$' ./test/node $(FLAGS)
 
+test-platform: ## like test-pods, with a second node, Argo Rollouts and KEDA (needs what test-node needs; 15 minutes, and builds both controllers once)
+	$(TEST) -tags node -count 1 -v -run '^TestPlatform$$' ./test/node -platform $(FLAGS)
+
 test-cgroup2: ## test the supervisor on a kernel with cgroup v2, in a virtual machine (needs Debian on amd64, and root to install QEMU; 4 minutes)
 	command -v qemu-system-x86_64 >/dev/null || apt-get install -qq -y --no-install-recommends qemu-system-x86
 	$(TEST) -tags node -count 1 -v -run '^TestCgroupV2$$' ./test/supervision

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,14 +60,21 @@ func (c *apiClient) do(path, body string) ([]byte, error) {
 	return text, err
 }
 
-// snapshot records all objects that explain --pods may read, and all logs. It also returns the names of the pods.
+// maxRecordedLog keeps the log of a podfaults.Workload that IsBusy out of the recording.
+const maxRecordedLog = 1 << 20
+
+// snapshot records all objects that explain --pods may read, and the logs. It also returns the names of the pods.
 func (c *apiClient) snapshot(t *testing.T, faultAt time.Time) (s recording.Snapshot, names []string) {
 	s = recording.Snapshot{FaultAt: faultAt.UnixMilli(), Lists: make(map[string]json.RawMessage), Logs: make(map[string]string)}
-	for _, list := range []string{
+	lists := []string{
 		"/apis/apps/v1/deployments", "/apis/apps/v1/replicasets", "/apis/apps/v1/statefulsets", "/apis/apps/v1/daemonsets",
 		"/apis/apps/v1/controllerrevisions", "/apis/batch/v1/cronjobs", "/apis/batch/v1/jobs", "/apis/autoscaling/v2/horizontalpodautoscalers",
 		"/api/v1/events", "/api/v1/pods",
-	} {
+	}
+	if *withPlatform {
+		lists = append(lists, "/apis/argoproj.io/v1alpha1/rollouts", "/apis/keda.sh/v1alpha1/scaledobjects")
+	}
+	for _, list := range lists {
 		body, err := c.do(list, "")
 		require.NoError(t, err)
 		var parsed struct {
@@ -83,17 +91,17 @@ func (c *apiClient) snapshot(t *testing.T, faultAt time.Time) (s recording.Snaps
 	var pods struct {
 		Items []struct {
 			Metadata struct{ Namespace, Name string }
-			Spec     struct{ Containers []struct{ Name string } }
+			Spec     struct{ Containers, InitContainers []struct{ Name string } }
 		}
 	}
 	require.NoError(t, json.Unmarshal(s.Lists["pods"], &pods))
 	for _, pod := range pods.Items {
 		m := pod.Metadata
 		names = append(names, m.Name)
-		for _, container := range pod.Spec.Containers {
+		for _, container := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
 			for _, isPrevious := range []bool{false, true} {
 				url := fmt.Sprintf("/api/v1/namespaces/%s/pods/%s/log?timestamps=true&container=%s&previous=%t", m.Namespace, m.Name, container.Name, isPrevious)
-				if text, err := c.do(url, ""); err == nil {
+				if text, err := c.do(url, ""); err == nil && len(text) <= maxRecordedLog {
 					s.Logs[recording.LogKey(m.Namespace, m.Name, container.Name, isPrevious)] = string(text)
 				}
 			}

@@ -5,6 +5,7 @@ package node
 import (
 	"archive/tar"
 	"bytes"
+	"context"
 	"crypto/sha256"
 	_ "embed"
 	"encoding/json"
@@ -13,6 +14,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"testing/fstest"
@@ -43,6 +45,9 @@ const (
 //go:embed testdata/consumer.py
 var consumerProgram []byte
 
+//go:embed testdata/proxy.py
+var proxyProgram []byte
+
 const clusterID = "Cnk3vNk7SpiiE2eSm0TUTg"
 
 // image describes a container image with one layer.
@@ -51,8 +56,36 @@ type image struct {
 	files            fs.FS
 }
 
+// prepareJava compiles the Java consumer. It returns the JDK's directory, and the files that an image needs to run it with that JDK.
+func prepareJava(ctx context.Context, classPath, dir string) (home string, files fstest.MapFS, err error) {
+	java, err := exec.LookPath("java")
+	if err == nil {
+		java, err = filepath.EvalSymlinks(java)
+	}
+	if err == nil {
+		err = run(ctx, "javac", "-proc:none", "-cp", classPath, "-d", dir, "testdata/ShopConsumer.java")
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	class, err := os.ReadFile(filepath.Join(dir, "ShopConsumer.class"))
+	files = fstest.MapFS{"app/ShopConsumer.class": {Data: class, Mode: 0o644}}
+	settings, _ := filepath.Glob("/etc/java-*") // Debian's JDK links to these
+	for _, root := range settings {
+		err = errors.Join(err, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+			if err != nil || !entry.Type().IsRegular() {
+				return err
+			}
+			data, err := os.ReadFile(path)
+			files[path[1:]] = &fstest.MapFile{Data: data, Mode: 0o644}
+			return err
+		}))
+	}
+	return filepath.Dir(filepath.Dir(java)), files, err
+}
+
 // writeImages writes all images to dir, as archives for ctr images import.
-func writeImages(dir, sidecarPath, busyboxPath string) error {
+func writeImages(dir, sidecarPath, busyboxPath string, javaFiles fstest.MapFS) error {
 	sidecar, err := os.ReadFile(sidecarPath)
 	runner, runnerErr := os.ReadFile(sidecarPath + "-run")
 	busybox, otherErr := os.ReadFile(busyboxPath)
@@ -74,6 +107,8 @@ func writeImages(dir, sidecarPath, busyboxPath string) error {
 	changed["busybox"] = base["busybox"]
 	consumer := maps.Clone(base)
 	consumer["app/consumer.py"] = &fstest.MapFile{Data: consumerProgram, Mode: 0o644}
+	consumer["app/proxy.py"] = &fstest.MapFile{Data: proxyProgram, Mode: 0o644}
+	maps.Copy(consumer, javaFiles)
 	needy := maps.Clone(consumer)
 	needy["app/needs-database"] = &fstest.MapFile{Mode: 0o644}
 	python := []string{

@@ -5,6 +5,7 @@ package node
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -42,6 +43,7 @@ func TestMain(m *testing.M) {
 	if stateDir != "" {
 		os.Exit(m.Run())
 	}
+	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := runInCluster(ctx)
 	stop()
@@ -98,7 +100,16 @@ func prepare(ctx context.Context, dir string) (env []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := jvm.ClassPath(ctx, jvm.Newest); err != nil { // the cluster cannot download
+	classPath, err := jvm.ClassPath(ctx, jvm.Newest) // the cluster cannot download
+	if err != nil {
+		return nil, err
+	}
+	javaHome, javaFiles, err := prepareJava(ctx, classPath, dir)
+	if err != nil {
+		return nil, err
+	}
+	platform, err := preparePlatform(ctx)
+	if err != nil {
 		return nil, err
 	}
 	packages, err := realkafka.Librdkafka(ctx)
@@ -121,12 +132,13 @@ func prepare(ctx context.Context, dir string) (env []string, err error) {
 		build(ctx, "kraftside-run", "grpcnotrace,beside", filepath.Join(dir, "sidecar-run")),
 	)
 	if err == nil {
-		err = writeImages(images, filepath.Join(dir, "sidecar"), filepath.Join(debian, "bin/busybox"))
+		err = writeImages(images, filepath.Join(dir, "sidecar"), filepath.Join(debian, "bin/busybox"), javaFiles)
 	}
-	return []string{
-		"NODE_DIR=" + dir, "NODE_LOGS=" + logs, "NODE_IMAGES=" + images, "NODE_CONDA=" + conda + "/env",
-		"NODE_DEBIAN=" + debian, "KRAFTSIDE_CACHE=" + cache, "NODE_PYTHON=" + string(python), "NODE_PACKAGES=" + packages,
-	}, err
+	return append(platform,
+		"NODE_JAVA="+javaHome, "NODE_JARS="+filepath.Dir(filepath.SplitList(classPath)[0]),
+		"NODE_DIR="+dir, "NODE_LOGS="+logs, "NODE_IMAGES="+images, "NODE_CONDA="+conda+"/env",
+		"NODE_DEBIAN="+debian, "KRAFTSIDE_CACHE="+cache, "NODE_PYTHON="+string(python), "NODE_PACKAGES="+packages,
+	), err
 }
 
 func build(ctx context.Context, command, tags, to string) error {

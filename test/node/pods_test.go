@@ -43,13 +43,13 @@ func TestPods(t *testing.T) {
 	// kube-proxy marks a NodePort's packets for masquerading, but that happens only on the way to a pod, and this broker is on the node.
 	must(t, "iptables", strings.Fields("-t nat -A INPUT -m mark --mark 0x4000/0x4000 -j SNAT --to-source "+nodeAddress)...)
 	t.Run("faults", func(t *testing.T) {
-		s := startShop(t, podfaults.All)
+		s := startShop(t, podfaults.All, briefly)
 		s.play(t, "../../cmd/internal/command/testdata/pods.zip", 75*time.Second, 4*time.Minute, 7*time.Minute)
 		t.Run("audit", checkAuditLog)
 	})
 	t.Run("demo", recordDemo)
 	t.Run("scale", func(t *testing.T) {
-		startShop(t, []podfaults.Case{{Group: "shipping", Workload: podfaults.Workload{Replicas: 1}, Message: "oom"}}).measure(t)
+		startShop(t, []podfaults.Case{{Group: "shipping", Workload: podfaults.Workload{Replicas: 1}, Message: "oom"}}, briefly).measure(t)
 	})
 }
 
@@ -60,20 +60,25 @@ type shop struct {
 	api      *apiClient
 	producer *kgo.Client
 	recorder *recorder.Recorder
+	// powerOff ends the spare node. It is nil if there is none.
+	powerOff func()
+	// lastCheck runs after the last snapshot, while the sidecar is still serving. It may be nil.
+	lastCheck func(*testing.T)
 }
 
-// startShop starts one broker and the consumers, and lets them run briefly.
-func startShop(t *testing.T, cases []podfaults.Case) *shop {
+// startShop starts one broker and the consumers, and lets them run for a while.
+func startShop(t *testing.T, cases []podfaults.Case, healthy time.Duration) *shop {
 	s := newShop(t, cases, realkafka.Config{
 		Controllers: 1, Brokers: 1,
 		Properties: map[string]string{
 			"metadata.log.max.record.bytes.between.snapshots": "100000000", "group.initial.rebalance.delay.ms": "3000",
+			"group.consumer.session.timeout.ms": "45000", "group.consumer.heartbeat.interval.ms": "5000",
 			"broker.session.timeout.ms": "60000", // the node starves the broker while pods start
 		},
 		EditBroker: func(_ int32, p map[string]string) {
-			p["listeners"] += ",PODS://" + nodeAddress + ":9092,EXTERNAL://" + nodeAddress + ":9094"
-			p["advertised.listeners"] += ",PODS://" + nodeAddress + ":9092,EXTERNAL://" + nodeAddress + ":30092"
-			p["listener.security.protocol.map"] += ",PODS:PLAINTEXT,EXTERNAL:PLAINTEXT"
+			p["listeners"] += ",PODS://" + nodeAddress + ":9092,EXTERNAL://" + nodeAddress + ":9094,MESH://" + nodeAddress + ":9096"
+			p["advertised.listeners"] += ",PODS://" + nodeAddress + ":9092,EXTERNAL://" + nodeAddress + ":30092,MESH://127.0.0.1:9095"
+			p["listener.security.protocol.map"] += ",PODS:PLAINTEXT,EXTERNAL:PLAINTEXT,MESH:PLAINTEXT"
 		},
 	})
 	for _, c := range cases {
@@ -81,7 +86,7 @@ func startShop(t *testing.T, cases []podfaults.Case) *shop {
 		require.NoError(t, err)
 	}
 	s.start(t)
-	time.Sleep(briefly)
+	time.Sleep(healthy)
 	return s
 }
 
@@ -131,7 +136,7 @@ func (s *shop) deploy(t *testing.T) {
 	awaitRollouts()
 }
 
-// run executes a kubectl command of a case, or one of two commands that kubectl lacks.
+// run executes a kubectl command of a case, or one of the commands that kubectl lacks.
 func (s *shop) run(t *testing.T, c *podfaults.Case, command string) {
 	kubectl := func(line string) string {
 		return must(t, "kubectl", append([]string{"-n", podfaults.Namespace}, strings.Fields(line)...)...)
@@ -144,6 +149,14 @@ func (s *shop) run(t *testing.T, c *podfaults.Case, command string) {
 	case "evict {pod}":
 		_, err := s.api.do("/api/v1/namespaces/shop/pods/"+pod+"/eviction", `{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"`+pod+`"}}`)
 		require.NoError(t, err)
+	case "power off":
+		s.powerOff()
+	case "adopt": // as StrimziPodSetController does when it creates a pod
+		uid := kubectl("get strimzipodset/" + c.Group + " -o jsonpath={.metadata.uid}")
+		for i := range c.Replicas {
+			kubectl(fmt.Sprintf(`patch pod %s-%d -p {"metadata":{"ownerReferences":[{"apiVersion":"core.strimzi.io/v1beta2",`+
+				`"kind":"StrimziPodSet","name":%[1]q,"uid":%[3]q,"controller":true}]}}`, c.Group, i, uid))
+		}
 	case "reuse {pod}": // host-local continues after the address that it has handed out last
 		address := netip.MustParseAddr(kubectl("get pod " + pod + " -o jsonpath={.status.podIP}"))
 		kubectl("scale deploy/" + c.Group + " --replicas 0")
@@ -177,6 +190,9 @@ func (s *shop) play(t *testing.T, archive string, looks ...time.Duration) {
 	var snapshots []recording.Snapshot
 	for _, age := range looks {
 		snapshots = append(snapshots, s.look(t, faultAt, age))
+	}
+	if s.lastCheck != nil {
+		s.lastCheck(t)
 	}
 	s.save(t, archive, []demo.Step{{At: faultAt.UnixMilli(), Text: "The consumers fail"}}, snapshots)
 }

@@ -37,7 +37,7 @@ type Workload struct {
 	Replicas int
 	// Link says what else ties the workload to its group: env, args, annotation, clientID or instanceID.
 	Link string
-	// Network is empty, nodePort or host.
+	// Network is empty, nodePort, host, or mesh for a connection through the pod's sidecar.
 	Network string
 	// Topic is empty for a topic named after the group. Protocol is group.protocol, or empty for the classic protocol.
 	Topic, Protocol string
@@ -46,6 +46,16 @@ type Workload struct {
 	// Second is the group of a second container.
 	Second                                     string
 	Recreate, Liveness, Readiness, IgnoresTerm bool
+	// IsJava selects the Java client. IsBusy makes it log 18 kB per second, which is too much to record.
+	IsJava, IsBusy bool
+	// Sidecar and NativeSidecar name a container that runs testdata/proxy.py in test/node.
+	Sidecar, NativeSidecar string
+	// HTTPReadiness adds a readiness probe that the message unhealthy fails. HasPodLimit moves the memory limit to the pod.
+	HTTPReadiness, HasPodLimit bool
+	// OnSpareNode prefers the node that the command "power off" ends. FleesTaint omits the toleration of the taint maintenance.
+	OnSpareNode, FleesTaint bool
+	// LendsTemplate makes the Deployment the workloadRef of an Argo Rollout. UsesKEDA adds a ScaledObject.
+	LendsTemplate, UsesKEDA bool
 }
 
 // Shared is the Workload.Kind of a group that has no workload of its own.

@@ -9,7 +9,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,7 +28,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// TestPodProperties checks what must hold for any answer with the pods, at every snapshot of the two recordings of a real kubelet:
+// TestPodProperties checks what must hold for any answer with the pods, at the snapshots of the recordings of a real kubelet:
 //   - No claim is false, neither about the present nor about any past minute.
 //   - Less input from Kubernetes never yields a false cause, or another certain one.
 //   - Unrelated pods change nothing.
@@ -39,23 +38,23 @@ func TestPodProperties(t *testing.T) {
 	t.Run("demo", func(t *testing.T) {
 		r, err := demo.Open()
 		require.NoError(t, err)
-		checkPodProperties(t, r, podfaults.Demo)
+		checkPodProperties(t, r, podfaults.Demo, 0)
 	})
 	t.Run("faults", func(t *testing.T) {
 		sampling.Skip(t)
-		archive, err := os.ReadFile("testdata/pods.zip")
-		require.NoError(t, err)
-		r, err := demo.Read(archive)
-		require.NoError(t, err)
-		checkPodProperties(t, r, podfaults.All)
+		checkPodProperties(t, readShop(t, "pods"), podfaults.All, 0)
+	})
+	t.Run("platform", func(t *testing.T) {
+		sampling.Skip(t)
+		checkPodProperties(t, readShop(t, "platform"), recordedPlatform, 2) // the last snapshot also covers each past minute
 	})
 }
 
-func checkPodProperties(t *testing.T, r *demo.Recording, cases []podfaults.Case) {
+func checkPodProperties(t *testing.T, r *demo.Recording, cases []podfaults.Case, firstSnapshot int) {
 	p, err := demo.New(r, demo.Options{})
 	require.NoError(t, err)
 	defer func() { assert.NoError(t, p.Close()) }()
-	snapshots := recording.Of(p).Snapshots()
+	snapshots := recording.Of(p).Snapshots()[firstSnapshot:]
 	for i := range snapshots {
 		s := &snapshots[i]
 		require.NoError(t, recording.Of(p).PlayTo(t.Context(), s.At))

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -110,30 +111,54 @@ func (s *recordedShop) check(t *testing.T, cases []podfaults.Case) (transcript s
 	return transcript
 }
 
-func TestPodFaults(t *testing.T) {
-	sampling.Skip(t)
-	archive, err := os.ReadFile("testdata/pods.zip")
+func readShop(t *testing.T, name string) *demo.Recording {
+	archive, err := os.ReadFile("testdata/" + name + ".zip")
 	require.NoError(t, err)
 	r, err := demo.Read(archive)
 	require.NoError(t, err)
-	p, err := demo.New(r, demo.Options{})
+	return r
+}
+
+// replayShop checks the cases at each snapshot of a recording, and returns the last one.
+func replayShop(t *testing.T, name string, cases []podfaults.Case) (shop *recordedShop, transcript string) {
+	p, err := demo.New(readShop(t, name), demo.Options{})
 	require.NoError(t, err)
-	defer func() { assert.NoError(t, p.Close()) }()
-	var shop *recordedShop
-	var transcript string
+	t.Cleanup(func() { assert.NoError(t, p.Close()) })
 	for _, snapshot := range recording.Of(p).Snapshots() {
 		shop = serveShop(t, p, &snapshot)
-		transcript += shop.check(t, podfaults.All)
+		transcript += shop.check(t, cases)
 	}
+	return shop, transcript
+}
+
+func checkTranscript(t *testing.T, name, transcript string) {
+	if flag.Lookup("rewrite").Value.String() == "true" {
+		require.NoError(t, os.WriteFile("testdata/"+name+".txt", []byte(transcript), 0o644))
+	}
+	golden, err := os.ReadFile("testdata/" + name + ".txt")
+	require.NoError(t, err)
+	assert.Equal(t, string(golden), transcript, "run go test -run %s -rewrite, and review the diff", t.Name())
+}
+
+// recordedPlatform omits the case whose log was not recorded.
+var recordedPlatform = slices.DeleteFunc(slices.Clone(podfaults.Platform), func(c podfaults.Case) bool { return c.IsBusy })
+
+func TestPlatformFaults(t *testing.T) {
+	sampling.Skip(t)
+	shop, transcript := replayShop(t, "platform", recordedPlatform)
+	for _, line := range []string{"explain lost-set --pods -o wide", "explain pod-set --workload sps/pod-set", "explain argo-ref --workload deploy/argo-ref"} {
+		transcript += "$ kraftside " + line + "\n" + shop.run(t, line) + "\n"
+	}
+	checkTranscript(t, "platform", transcript)
+}
+
+func TestPodFaults(t *testing.T) {
+	sampling.Skip(t)
+	shop, transcript := replayShop(t, "pods", podfaults.All)
 	for _, line := range []string{"explain exits --pods -o wide", "explain killed --pods --last 2", "report exits --pods", "report bad-config --since 1h --pods --client-log-quotes", "explain oom --pods --at 1m"} {
 		transcript += "$ kraftside " + line + "\n" + shop.run(t, line) + "\n"
 	}
-	if flag.Lookup("rewrite").Value.String() == "true" {
-		require.NoError(t, os.WriteFile("testdata/pods.txt", []byte(transcript), 0o644))
-	}
-	golden, err := os.ReadFile("testdata/pods.txt")
-	require.NoError(t, err)
-	assert.Equal(t, string(golden), transcript, "run go test -run TestPodFaults -rewrite, and review the diff")
+	checkTranscript(t, "pods", transcript)
 
 	for line, want := range map[string]string{
 		"explain twin --pods -n shop":                        "scaled from 1 to 0",

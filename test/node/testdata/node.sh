@@ -20,7 +20,9 @@ for dir in /run /var/lib /var/log; do
 done
 
 # The consumers' pods mount these. Their manifests are recorded, so the paths must not depend on the machine.
-mkdir -p /run/runtime/python /run/runtime/packages
+mkdir -p /run/runtime/{python,packages,java,jars}
+mount --bind "$NODE_JAVA" /run/runtime/java
+mount --bind "$NODE_JARS" /run/runtime/jars
 mount --bind "$NODE_PYTHON" /run/runtime/python
 mount --bind "$NODE_PACKAGES" /run/runtime/packages
 
@@ -41,16 +43,7 @@ else
   sed 's/[a-z_]\+/+&/g' </sys/fs/cgroup/cgroup.controllers >/sys/fs/cgroup/cgroup.subtree_control
 fi
 
-# Only the network namespace's own kernel settings stay writable. The kubelet insists on three others, and gets files
-# that already have its values.
-mount --bind /proc/sys/net /proc/sys/net
-mount --rbind /proc/sys /proc/sys
-mount -o remount,bind,ro /proc/sys
-for setting in kernel/panic=10 kernel/panic_on_oops=1 vm/overcommit_memory=1; do
-  file=$(mktemp -p .)
-  echo "${setting#*=}" >"$file"
-  mount --bind -o ro "$file" "/proc/sys/${setting%=*}"
-done
+source "$workdir/testdata/sysctl.sh"
 
 # One bridge carries the node's address and the pods. There is no default route.
 ip link set lo up
@@ -149,7 +142,7 @@ start kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address $addres
 for image in "$NODE_IMAGES"/*.tar; do retry ctr -n k8s.io images import "$image"; done
 retry kubectl get --raw /readyz
 start kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0 --root-ca-file node.crt \
-  --service-account-private-key-file node.key --node-monitor-grace-period 1h --flex-volume-plugin-dir "$PWD/plugins"
+  --service-account-private-key-file node.key --node-monitor-grace-period "$NODE_GRACE" --flex-volume-plugin-dir "$PWD/plugins"
 start kube-scheduler --kubeconfig kubeconfig --leader-elect=false --secure-port 0
 start kubelet --config kubelet.yaml --kubeconfig kubeconfig --node-ip $address
 retry kubectl wait --for condition=Ready node/node

@@ -7,12 +7,13 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/evidence/logline"
 	"github.com/kraftside/kraftside/test/logforms"
 )
 
@@ -31,6 +32,9 @@ func (m *replay) checkLogForms(t *testing.T, o *observation, client *http.Client
 	forms := logforms.All()
 	for turn := range min(*formsPerLog, len(forms)) {
 		form := forms[(own**formsPerLog+turn)%len(forms)]
+		if form.IsOnlyReversed() && !hasTimestamps(lines) { // nothing can show the order
+			continue
+		}
 		mode := ClientLogMode
 		if form.HasTimes {
 			mode = stampedMode
@@ -39,17 +43,10 @@ func (m *replay) checkLogForms(t *testing.T, o *observation, client *http.Client
 		flags[1] = files.scenarios[own] + "-" + form.Name
 		path := filepath.Join(files.dir, flags[1])
 		require.NoError(t, os.WriteFile(path, form.Write(lines), 0o644))
-		var answer struct {
-			Diagnosis diagnosis
-			ClientLog struct{ Notes []string }
-		}
+		var answer struct{ Diagnosis diagnosis }
 		output := runExplain(t, client, id, files.dir, append(flags, "-o", "json"))
 		assert.NoError(t, json.NewDecoder(bytes.NewReader(output)).Decode(&answer), "%s", output)
-		// Nothing shows that a log without any timestamp is reversed, so the answer can only say that it has none.
-		saysUndated := strings.Contains(strings.Join(answer.ClientLog.Notes, " "), "no timestamp")
-		if !form.IsOnlyReversed() || !saysUndated {
-			assert.Equal(t, causesOf(o.withClientLog[mode].group.Diagnosis), causesOf(answer.Diagnosis), flags[1])
-		}
+		assert.Equal(t, causesOf(o.withClientLog[mode].group.Diagnosis), causesOf(answer.Diagnosis), flags[1])
 		require.NoError(t, os.Remove(path))
 	}
 }
@@ -70,4 +67,9 @@ func causesOf(d diagnosis) (causes []string) {
 		causes = append(causes, cause)
 	}
 	return causes
+}
+
+func hasTimestamps(lines []logforms.Line) bool {
+	var p logline.Parser
+	return slices.ContainsFunc(lines, func(l logforms.Line) bool { return p.Parse([]byte(l.Text)).When().Form != logline.Absent })
 }

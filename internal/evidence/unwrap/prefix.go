@@ -92,7 +92,12 @@ func findAnchor(line []byte) (shape []byte, found anchor) {
 		if mark == wordMark || mark == timeMark {
 			continue
 		}
-		if found = anchorAt(line[at:]); found != noAnchor {
+		found = anchorAt(line[at:])
+		// No layout starts with a number and a tab, so that ends a prefix as certainly as a header does.
+		if isNumberColumn := mark == '\t' && len(shape) == 2 && isNumber(line[:at-1]); isNumberColumn {
+			found = max(found, headerAnchor)
+		}
+		if found != noAnchor {
 			return shape, found
 		}
 	}
@@ -226,10 +231,11 @@ func (p *prefix) match(line []byte) (t logline.Time, rest []byte, fits bool) {
 
 // isName reports whether a word of a prefix is the same for all lines of a process.
 func isName(word []byte) bool {
-	isNumber := len(bytes.TrimLeft(word, "0123456789.")) == 0
 	isStream := slices.Contains([]string{"stdout", "stderr", "out", "OUT", "ERR"}, string(word))
-	return !isNumber && !isStream && logline.ParseLevel(word) == logline.NoLevel
+	return !isNumber(word) && !isStream && logline.ParseLevel(word) == logline.NoLevel
 }
+
+func isNumber(word []byte) bool { return len(bytes.TrimLeft(word, "0123456789.")) == 0 }
 
 // isKnownOrPrecedesAnchor reports whether the names of the last match have preceded an anchor, and remembers them if so.
 func (p *prefix) isKnownOrPrecedesAnchor(rest []byte) bool {

@@ -64,6 +64,10 @@ func TestPrefixesKeepProcessesApart(t *testing.T) {
 	))
 }
 
+func TestLineNumbersAreCutFromAnyLayout(t *testing.T) {
+	assert.Equal(t, []string{"[ main] Support INFO a", "b"}, linesOf(t, "     9\t[ main] Support INFO a", "    10\tb"))
+}
+
 func TestRecordsNameTheirProcess(t *testing.T) {
 	for export, want := range map[string]string{
 		`[{"host":"node-1","service":"app","message":"a","tags":["env:prod","pod_name:app-0"]}]`:           "app-0 app> a",

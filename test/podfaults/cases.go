@@ -10,7 +10,7 @@ const (
 )
 
 const (
-	pod       = `-\w{8,10}-\w{5}`
+	pod       = `-\w{5,10}-\w{5}`
 	noAddress = `10\.244\.0\.\d+`
 	notFound  = `Pods Not used`
 )

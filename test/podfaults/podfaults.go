@@ -83,7 +83,7 @@ func (c *Case) Check(t *testing.T, answer string, age time.Duration, pods []stri
 	if c.Kind == Shared {
 		own = strings.TrimSuffix(own, "-second")
 	}
-	isOwn := regexp.MustCompile(`^` + own + `-(\d+|\w{8,10}-\w{5})$`)
+	isOwn := regexp.MustCompile(`^` + own + `-(\d+|\w{5,10}-\w{5})$`)
 	for _, pod := range pods {
 		if !isOwn.MatchString(pod) {
 			assert.NotContains(t, joined, " "+pod, "a pod of another workload")

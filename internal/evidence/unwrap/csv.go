@@ -34,13 +34,16 @@ func (h *header) isOfLog() bool {
 	return h.has(timestamp) || h.has(message) && (h.has(level) || h.has(instance))
 }
 
-// findHeader returns nil unless one of the first lines names the columns of a log.
+// findHeader returns nil unless one of the first lines names the columns of a log. A table that follows an entry is the application's output.
 func findHeader(sample []byte) *header {
+	var parser logline.Parser
 	end, number := 0, 0
 	for line := range bytes.Lines(sample) {
 		end += len(line)
 		number++
-		if number > maxTitleLines || hasAnyPrefix(bytes.TrimSpace(line), "{", "[") {
+		parsed := parser.Parse(line)
+		isEntry := parsed.Level != logline.NoLevel && parsed.When().Form != logline.Absent
+		if number > maxTitleLines || isEntry || hasAnyPrefix(bytes.TrimSpace(line), "{", "[") {
 			break
 		}
 		for _, delimiter := range ",;\t" {

@@ -28,8 +28,8 @@ const (
 
 // names holds the names of each role's fields, the preferred one first. They are in lowercase, and have only letters.
 var names = [roleCount][]string{
-	message:    {"textpayload", "message", "msg", "log", "line", "content", "raw", "body", "logmessage", "text"},
-	timestamp:  {"timestamp", "time", "date", "datetime", "ts", "timestamputc", "timegenerated", "realtimetimestamp"},
+	message:    {"textpayload", "message", "msg", "log", "line", "content", "raw", "body", "logmessage", "logentry", "text"},
+	timestamp:  {"timestamp", "time", "date", "datetime", "ts", "timestamputc", "timegenerated", "timegeneratedutc", "realtimetimestamp"},
 	level:      {"level", "loglevel", "levelname", "lvl", "severitytext", "severity", "status"},
 	instance:   {"podname", "pod", "tags", "logstreamname", "logstream", "hostname", "host"},
 	process:    {"containername", "container", "servicename", "service", "syslogidentifier"},
@@ -48,7 +48,7 @@ var (
 	// collectorParents are the objects that a collector adds. Nothing in them is the application's.
 	collectorParents = []string{"kubernetes", "resource", "labels", "agent", "cloud", "highlight"}
 	// exportNames occur only in the records of a log service.
-	exportNames = []string{"kubernetes", "resource", "jsonpayload", "textpayload", "logstreamname", "realtimetimestamp", "index"}
+	exportNames = []string{"kubernetes", "jsonpayload", "textpayload", "logstreamname", "realtimetimestamp"}
 )
 
 // field is the meaning of a column, or of a path in a JSON record.
@@ -73,7 +73,7 @@ func classify(path string) field {
 	if name == "name" && len(parents) > 0 {
 		name = parents[len(parents)-1] + name
 	}
-	f.isOfExport = containsAny(parts, exportNames) || strings.HasPrefix(path, "_source.")
+	f.isOfExport = containsAny(parts, exportNames) || path == "_index" || strings.HasPrefix(path, "_source.")
 	roles := []role{message, timestamp, level, instance, process, errorMessage, stackTrace, detail}
 	switch {
 	case containsAny(parents, errorParents):

@@ -32,6 +32,9 @@ func findJSONExport(sample []byte) (start int) {
 // JSON lines are text.
 func isJSONExport(sample []byte) bool {
 	sample = bytes.TrimSpace(sample)
+	if hasOwnJSONLines(sample) {
+		return false
+	}
 	var records, wrapped int
 	var w jsonWalker
 	w.emit = func(r *record, isInArray bool) error {
@@ -46,6 +49,32 @@ func isJSONExport(sample []byte) bool {
 	firstLine, _, _ := bytes.Cut(sample, []byte("\n"))
 	isIndented := len(bytes.TrimSpace(firstLine)) == 1
 	return 2*wrapped > records || isIndented && records > 0
+}
+
+// hasOwnJSONLines reports whether most objects on a line of their own are entries as an application logs them. Their other fields are
+// data, which can have any name, and can hold lists of texts.
+func hasOwnJSONLines(sample []byte) bool {
+	var objects, own int
+	var parser logline.Parser
+	w := jsonWalker{emit: func(*record, bool) error { return nil }}
+	for line := range bytes.Lines(sample) {
+		if !hasAnyPrefix(line, `{"`, `{ "`) {
+			continue
+		}
+		objects++
+		line = bytes.TrimSpace(line)
+		l := parser.Parse(line)
+		isWrapper := len(l.Body) < len(line) || isApplicationsLine(l.Rest)
+		if !l.IsObject || isWrapper || len(l.Rest) == 0 || l.Time.Form == logline.Absent {
+			continue
+		}
+		w.records[0].reset()
+		w.reset(bytes.NewReader(line))
+		if err := w.readValue(position{}); err == nil && !w.records[0].isOfExport {
+			own++
+		}
+	}
+	return 2*own > objects
 }
 
 // readJSON passes the records of one or more JSON values to add. After a syntax error, it also returns the input that it has buffered.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/kraftside/kraftside/internal/evidence/logline"
 )
@@ -89,7 +90,7 @@ func findAnchor(line []byte) (shape []byte, found anchor) {
 			shape = append(shape, mark)
 		}
 		at += n
-		if mark == wordMark || mark == timeMark {
+		if mark == wordMark || mark == timeMark || isBeforeTimeCell(shape, line[at:]) {
 			continue
 		}
 		found = anchorAt(line[at:])
@@ -102,6 +103,15 @@ func findAnchor(line []byte) (shape []byte, found anchor) {
 		}
 	}
 	return nil, first
+}
+
+// isBeforeTimeCell reports whether the first cell of a Markdown table follows, and holds only a time.
+func isBeforeTimeCell(shape, rest []byte) bool {
+	if string(bytes.TrimSpace(shape)) != "|" {
+		return false
+	}
+	cell, _, hasEnd := bytes.Cut(rest, []byte("|"))
+	return hasEnd && logline.ParseValue(cell).Form != logline.Absent
 }
 
 // prefix cuts one shape from lines.
@@ -180,7 +190,7 @@ func detectPrefix(sample []byte) *prefix {
 
 func newPrefix(c *shapeCount, bodies [][]byte, hasBareTraces bool) *prefix {
 	p := &prefix{shape: []byte(c.shape), known: make(map[string]bool)}
-	fitting, hasNames := 0, false
+	fitting, hasNames, hasCapitals := 0, false, false
 	isProse := strings.Trim(c.shape, " "+string(rune(wordMark))) == ""
 	for _, body := range bodies {
 		_, rest, fits := p.match(body)
@@ -189,9 +199,11 @@ func newPrefix(c *shapeCount, bodies [][]byte, hasBareTraces bool) *prefix {
 		}
 		fitting++
 		hasNames = hasNames || len(p.names) > 0
-		if p.isKnownOrPrecedesAnchor(rest) && bytes.ContainsAny(p.names, "0123456789-_./{") {
-			isProse = false
+		if !p.isKnownOrPrecedesAnchor(rest) {
+			continue
 		}
+		isProse = isProse && !bytes.ContainsAny(p.names, "0123456789-_./{")
+		hasCapitals = hasCapitals || bytes.ContainsFunc(p.names, unicode.IsUpper)
 	}
 	precedesTraces := c.byAnchor[traceAnchor] > 0
 	if isProse && !precedesTraces { // as in "Request failed at 02:00:23"
@@ -199,8 +211,11 @@ func newPrefix(c *shapeCount, bodies [][]byte, hasBareTraces bool) *prefix {
 	}
 	precedesHeaders := 2*c.byAnchor[headerAnchor] > c.total
 	// Some layouts start with the thread's name. A service that stores a stack trace as one entry leaves its lines bare too, but it adds a time.
-	mayBeThread := hasNames && p.shape[0] != timeMark && (hasBareTraces || p.shape[0] == '[')
-	p.isCollectors = precedesTraces || precedesHeaders && !mayBeThread
+	mayBeThread := hasBareTraces || p.shape[0] == '['
+	// Others start with a class, a level's initial or logfmt fields. The names of pods and containers are in lowercase.
+	mayBeField := hasCapitals || strings.Contains(c.shape, "=")
+	mayBeLayout := hasNames && p.shape[0] != timeMark && (mayBeThread || mayBeField)
+	p.isCollectors = precedesTraces || precedesHeaders && !mayBeLayout
 	p.isOnEveryLine = precedesTraces && 20*fitting >= 19*len(bodies)
 	return p
 }
@@ -261,6 +276,9 @@ func (p *prefix) cut(line *Line) bool {
 		if whole := p.parser.Parse(body); whole.Level != logline.NoLevel || whole.Time.Form != logline.Absent {
 			return false
 		}
+	}
+	if isTableRow := p.shape[0] == '|'; isTableRow {
+		rest = bytes.TrimSuffix(bytes.TrimRight(rest, " "), []byte("|"))
 	}
 	if len(source) == 0 && p.isCollectors {
 		source = bytes.TrimSpace(p.names)

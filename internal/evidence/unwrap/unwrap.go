@@ -76,7 +76,7 @@ func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
 		err = r.readJSON()
 	default:
 		r.sorter.summary.LacksMessages = header != nil
-		err = readText(&r.input, detectPrefix(sample), &r.sorter)
+		err = readText(&r.input, detectLayout(sample), &r.sorter)
 	}
 	r.sorter.flush()
 	if errors.Is(err, errEnough) {
@@ -92,7 +92,7 @@ func (r *Reader) readJSON() error {
 		return err
 	}
 	rest := bufio.NewReaderSize(io.MultiReader(bytes.NewReader(unread), &r.input), MaxLine)
-	return readText(rest, nil, &r.sorter)
+	return readText(rest, layout{}, &r.sorter)
 }
 
 const byteOrderMark = "\ufeff"
@@ -104,21 +104,42 @@ func isBinary(sample []byte) bool {
 	return zeros > 1 && (20*zeros > len(start) || !utf8.Valid(start[:len(start)/2]))
 }
 
-// readText reads lines. p is nil if they have no prefix.
-func readText(input *bufio.Reader, p *prefix, s *sorter) error {
+// layout is what tools have added to the lines of a text.
+type layout struct {
+	// isNumbered is set for the output of grep -n.
+	isNumbered bool
+	// prefix follows any line number, and may be nil.
+	prefix *prefix
+}
+
+func detectLayout(sample []byte) layout {
+	if bare, isNumbered := withoutLineNumbers(sample); isNumbered {
+		return layout{isNumbered: true, prefix: detectPrefix(bare)}
+	}
+	return layout{prefix: detectPrefix(sample)}
+}
+
+// add passes a line to the sorter, without what the tools have added.
+func (l layout) add(line *Line, s *sorter) error {
+	if l.isNumbered {
+		if isGroupSeparator(line.Text) {
+			return nil
+		}
+		line.Source, _, line.Text = cutLineNumber(line.Text)
+	}
+	if isContinuation := l.prefix != nil && !l.prefix.cut(line) && l.prefix.isCollectors; isContinuation {
+		return s.extend(line)
+	}
+	return s.add(line)
+}
+
+func readText(input *bufio.Reader, l layout, s *sorter) error {
 	var line Line
 	for isCut := false; ; {
 		text, readErr := input.ReadSlice('\n')
 		if !isCut && len(text) > 0 {
 			line = Line{Text: bytes.TrimSuffix(text[:min(len(text), MaxLine)], []byte("\n"))}
-			isContinuation := p != nil && !p.cut(&line) && p.isCollectors
-			var err error
-			if isContinuation {
-				err = s.extend(&line)
-			} else {
-				err = s.add(&line)
-			}
-			if err != nil {
+			if err := l.add(&line, s); err != nil {
 				return err
 			}
 		}

@@ -38,17 +38,25 @@ func linesOf(t *testing.T, lines ...string) []string {
 
 func TestApplicationsOwnLayoutsStayAsTheyAre(t *testing.T) {
 	for name, lines := range map[string][]string{
-		"thread first":         {"[main] 2027-01-03 02:00:00 INFO a", "[pool-1] 2027-01-03 02:00:01 ERROR b", "x.AException: c", "\tat x.Y.z(Y.java:1)"},
-		"thread before level":  {"02:00:00.100 main INFO a", "02:00:00.200 pool-1 WARN b", "02:00:00.300 main INFO c"},
-		"slf4j-simple":         {"[main] INFO a", "[pool-1] WARN b", "[main] INFO c"},
-		"times in messages":    {"Request failed at 02:00:00 for a", "Request failed at 02:00:01 for b", "Request failed at 02:00:02 for c"},
-		"JSON lines":           {`{"level":"info","msg":"a","user":"u"}`, `{"level":"error","msg":"b","errors":[{"message":"c"}]}`},
-		"a word like a column": {"log", "rotated"},
-		"a date in a payload":  {"2027-01-03 02:00:00 INFO a", "2027-01-03 02:00:01 INFO b", "2020-05-05 10:00:00 is the order's date", "2027-01-03 02:00:02 INFO c"},
-		"concurrent threads":   {"2027-01-03 02:00:00.200 INFO a", "2027-01-03 02:00:00.100 INFO b", "panic: c"},
-		"midnight":             {"23:59:58 INFO a", "23:59:59 INFO b", "00:00:01 INFO c"},
-		"end of summer time":   {"2026-10-25 02:59:00 INFO a", "2026-10-25 02:59:50 INFO b", "2026-10-25 02:00:05 INFO c", "2026-10-25 02:00:30 INFO d"},
-		"a dump in other zone": {"2027-01-03 02:00:00 INFO a", "2027-01-03 02:00:01 INFO b", "2027-01-02 21:05:00", "Full thread dump"},
+		"thread first":             {"[main] 2027-01-03 02:00:00 INFO a", "[pool-1] 2027-01-03 02:00:01 ERROR b", "x.AException: c", "\tat x.Y.z(Y.java:1)"},
+		"thread before level":      {"02:00:00.100 main INFO a", "02:00:00.200 pool-1 WARN b", "02:00:00.300 main INFO c"},
+		"slf4j-simple":             {"[main] INFO a", "[pool-1] WARN b", "[main] INFO c"},
+		"times in messages":        {"Request failed at 02:00:00 for a", "Request failed at 02:00:01 for b", "Request failed at 02:00:02 for c"},
+		"JSON lines":               {`{"level":"info","msg":"a","user":"u"}`, `{"level":"error","msg":"b","errors":[{"message":"c"}]}`},
+		"a field like an export's": {`{"asctime":"2027-01-03 02:00:00","levelname":"INFO","message":"a","resource":"r","index":"i"}`},
+		"a field called line":      {`{"timestamp":"2027-01-03T02:00:00Z","level":"info","event":"a","line":"12"}`},
+		"a list of texts":          {`{"@t":"2027-01-03T02:00:00Z","@m":"a"}`, `{"@t":"2027-01-03T02:00:01Z","@m":"b","Items":[{"Text":"c"}]}`},
+		"a table in the log":       {"2027-01-03 02:00:00 INFO columns:", "id,date,text", "2027-01-03 02:00:01 ERROR a"},
+		"Ruby":                     {"W, [2027-01-03T02:00:00.100 #1]  WARN -- : a", "I, [2027-01-03T02:00:01.100 #1]  INFO -- : b"},
+		"logger first":             {"x.Worker 2027-01-03 02:00:00 WARN a", "x.Fetcher 2027-01-03 02:00:01 INFO b"},
+		"logfmt, time later":       {"logger=a ts=2027-01-03T02:00:00Z level=warn msg=a", "logger=b ts=2027-01-03T02:00:01Z level=info msg=b"},
+		"one line per hour":        {"10:00:00 INFO a", "11:00:00 INFO b", "12:00:00 INFO c"},
+		"a word like a column":     {"log", "rotated"},
+		"a date in a payload":      {"2027-01-03 02:00:00 INFO a", "2027-01-03 02:00:01 INFO b", "2020-05-05 10:00:00 is the order's date", "2027-01-03 02:00:02 INFO c"},
+		"concurrent threads":       {"2027-01-03 02:00:00.200 INFO a", "2027-01-03 02:00:00.100 INFO b", "panic: c"},
+		"midnight":                 {"23:59:58 INFO a", "23:59:59 INFO b", "00:00:01 INFO c"},
+		"end of summer time":       {"2026-10-25 02:59:00 INFO a", "2026-10-25 02:59:50 INFO b", "2026-10-25 02:00:05 INFO c", "2026-10-25 02:00:30 INFO d"},
+		"a dump in other zone":     {"2027-01-03 02:00:00 INFO a", "2027-01-03 02:00:01 INFO b", "2027-01-02 21:05:00", "Full thread dump"},
 	} {
 		assert.Equal(t, lines, linesOf(t, lines...), name)
 	}
@@ -66,6 +74,25 @@ func TestPrefixesKeepProcessesApart(t *testing.T) {
 
 func TestLineNumbersAreCutFromAnyLayout(t *testing.T) {
 	assert.Equal(t, []string{"[ main] Support INFO a", "b"}, linesOf(t, "     9\t[ main] Support INFO a", "    10\tb"))
+}
+
+func TestTracebacksSurviveTheirWrapping(t *testing.T) {
+	want := []string{"2027-01-03 02:00:00 INFO a", tracebackStart, `  File "x.py", line 1`, "KeyError: 'x'"}
+	for name, lines := range map[string][]string{
+		"grep -n -A":  {"9:" + want[0], "--", "14:" + want[1], "15-" + want[2], "16-" + want[3]},
+		"grep -Hn -A": {"a-1.log:9:" + want[0], "--", "a-1.log:14:" + want[1], "a-1.log-15-" + want[2], "a-1.log-16-" + want[3]},
+		"Markdown": {
+			"| 2027-01-03 02:00:00.001 | " + want[0] + " |", "| 2027-01-03 02:00:00.002 | " + want[1] + " |",
+			"| 2027-01-03 02:00:00.003 | " + want[2] + " |", "| 2027-01-03 02:00:00.004 | " + want[3] + " |",
+		},
+		"Azure ContainerLog": {"TimeGenerated [UTC],LogEntry", "," + want[0], "," + want[1], "," + want[2], "," + want[3]},
+	} {
+		var got []string
+		for _, line := range linesOf(t, lines...) {
+			got = append(got, strings.TrimRight(strings.TrimPrefix(line, "a-1.log> "), " "))
+		}
+		assert.Equal(t, want, got, name)
+	}
 }
 
 func TestRecordsNameTheirProcess(t *testing.T) {

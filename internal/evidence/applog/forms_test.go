@@ -114,6 +114,15 @@ func TestUnknownFormsAreReported(t *testing.T) {
 	assert.NotContains(t, read(t, billing(), "secret text\n").Finish(nil).Report(nil, utc, false).Notes[0], "secret")
 }
 
+func TestOtherFilesBesideALogAreNotSampled(t *testing.T) {
+	logs := New(billing())
+	require.NoError(t, logs.Read("all.zip:app.log", strings.NewReader(started), time.Time{}))
+	require.NoError(t, logs.Read("all.zip:.pgpass", strings.NewReader("db:5432:shop:billing:hunter2\n"), time.Time{}))
+	notes := strings.Join(logs.Finish(nil).Report(nil, utc, true).Notes, "\n")
+	assert.Contains(t, notes, "Errors in all.zip:.pgpass may have been missed")
+	assert.NotContains(t, notes, "hunter2")
+}
+
 func TestLogsThatAreTooLargeToSortAreReported(t *testing.T) {
 	padding := "INFO " + strings.Repeat("x", 60<<10)
 	large := every(now.Add(-3*time.Hour), now, padding)

@@ -71,7 +71,8 @@ func (n *notes) aboutUnread(f *file) string {
 	}
 	note := fmt.Sprintf("Errors in %s may have been missed: no timestamp or level was recognized in %d of its %s", name,
 		f.opaqueLines, humanize.Count(f.lines, "line"))
-	if n.withText {
+	// An archive or a pattern can include files that are no logs, such as one with a password, which nothing marks as a secret.
+	if isChosen := len(n.logs.files) == 1; n.withText && isChosen {
 		return note + ", such as: " + quote(f.opaqueSample)
 	}
 	return note + "."

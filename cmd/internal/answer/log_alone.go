@@ -76,8 +76,10 @@ func describeReading(r *rules.LogReading, isOfThread bool, whose string, log *ap
 	switch {
 	case isOfThread:
 		return "The thread dump" + whose + " shows " + r.Reported + "."
-	case r.Lasts:
+	case r.Lasts, r.Event > 0 && log.IsOpaque:
 		return "The log" + whose + " reports " + r.Reported + "."
+	case log.IsOpaque:
+		return "Most of the log" + whose + " is in a format that was not recognized."
 	case r.Event > 0:
 		return "The log" + whose + " reports " + r.Reported + ", but not as its latest state."
 	case len(log.Quotes) > 0:

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -62,6 +64,15 @@ func TestLogAlone(t *testing.T) {
 	assert.Contains(t, runLine("explain"+repeatedLogFlag(t, "INFO stored")).stdout, "UNKNOWN  No error or warning was found in the log.")
 	// The shell has expanded *.log.
 	assert.Contains(t, runLine("explain"+repeatedLogFlag(t, "INFO stored")+strings.TrimPrefix(log, " --client-log")).stdout, "The log of payments")
+}
+
+func TestLogAloneClaimsNothingAboutAnUnknownFormat(t *testing.T) {
+	withoutSidecar(t)
+	path := filepath.Join(t.TempDir(), "otlp.json")
+	const export = `{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"the handler has stopped"}}]}]}]}`
+	require.NoError(t, os.WriteFile(path, []byte(export), 0o600))
+	got := runLine("explain --client-log " + path).stdout
+	assert.Contains(t, got, "UNKNOWN  Most of the log is in a format that was not recognized.")
 }
 
 func TestLogAloneIsNoFallbackForAFailedSource(t *testing.T) {

@@ -28,6 +28,8 @@ type Report struct {
 	Notes []string `json:"notes"`
 	// HasLog is set if a log may belong to an affected member. Otherwise there are only thread dumps, or other logs.
 	HasLog bool `json:"-"`
+	// IsOpaque is set if most of each such log was not understood, so that neither a missing error nor the order of entries means anything.
+	IsOpaque bool `json:"-"`
 	// HasProblem is set if the quotes were selected for a problem that the brokers show. Otherwise they are any errors and warnings,
 	// and Concern rates the first.
 	HasProblem bool    `json:"-"`
@@ -132,6 +134,8 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 		n.namesCause = f.ClientEvent != 0 && f.Differential.Cause != nil
 	}
 	report.IsOnlyOfPods = !slices.ContainsFunc(r.logs.files, func(f *file) bool { return !f.isOfPod })
+	own := n.ownLogs()
+	report.IsOpaque = len(own) > 0 && !slices.ContainsFunc(own, func(s *stream) bool { return !s.file.isMostlyOpaque() })
 	// The notes ask for other files, which would not help with a log that was selected by its pod and its time.
 	if report.Notes, report.HasLog = []string{}, r.Facts.HasLog; !report.IsOnlyOfPods {
 		report.Notes = n.list()

@@ -214,7 +214,10 @@ func newPrefix(c *shapeCount, bodies [][]byte, hasBareTraces bool) *prefix {
 	mayBeThread := hasBareTraces || p.shape[0] == '['
 	// Others start with a class, a level's initial or logfmt fields. The names of pods and containers are in lowercase.
 	mayBeField := hasCapitals || strings.Contains(c.shape, "=")
-	mayBeLayout := hasNames && p.shape[0] != timeMark && (mayBeThread || mayBeField)
+	// Many names with few lines each are the IDs of requests or traces.
+	const manyNames, fewLines = 10, 10
+	mayBeRequest := len(p.known) >= manyNames && fitting < fewLines*len(p.known)
+	mayBeLayout := hasNames && p.shape[0] != timeMark && (mayBeThread || mayBeField || mayBeRequest)
 	p.isCollectors = precedesTraces || precedesHeaders && !mayBeLayout
 	p.isOnEveryLine = precedesTraces && 20*fitting >= 19*len(bodies)
 	return p

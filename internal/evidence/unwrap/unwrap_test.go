@@ -62,6 +62,14 @@ func TestApplicationsOwnLayoutsStayAsTheyAre(t *testing.T) {
 	}
 }
 
+func TestRequestIDsNameNoProcess(t *testing.T) {
+	var lines []string
+	for i := range 40 {
+		lines = append(lines, fmt.Sprintf("req-%d 2027-01-03 02:00:%02d INFO a", i/3, i))
+	}
+	assert.Equal(t, lines, linesOf(t, lines...))
+}
+
 func TestPrefixesKeepProcessesApart(t *testing.T) {
 	assert.Equal(t, []string{
 		"a-0 app> 2027-01-03 02:00:00 INFO a", "a-10 app> 2027-01-03 02:00:01 INFO b", "a-0 app> Traceback (most recent call last):",

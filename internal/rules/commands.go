@@ -108,7 +108,10 @@ func (s *surroundings) runsOnStrimzi() bool {
 	return false
 }
 
+// entityTypeFlags maps the type of a quota's entity to the value of --entity-type.
+var entityTypeFlags = map[string]string{"user": "users", "client-id": "clients", "ip": "ips"}
+
 // quotaEntityOf converts a component of a quota's entity, as a record has it. A nil name means the default.
 func quotaEntityOf(entityType string, name *string) kafkacmd.Entity {
-	return kafkacmd.Entity{Type: map[string]string{"user": "users", "client-id": "clients", "ip": "ips"}[entityType], Name: name}
+	return kafkacmd.Entity{Type: entityTypeFlags[entityType], Name: name}
 }

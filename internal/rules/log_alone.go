@@ -79,6 +79,8 @@ var logSigns = []logSign{
 	{kinds: kinds(clientfacts.Failed), only: isAtOneOffset, reported: "an error", next: fixOrRollBack},
 	{kinds: kinds(clientfacts.DeserializerFailed), reported: "a decoding error", next: checkNextMessages},
 	{kinds: kinds(clientfacts.Undecodable), only: isCrash, reported: "an uncaught decoding error", next: checkNextMessages},
+	{kinds: kinds(clientfacts.DependencyFailed), only: isCrash, reported: "an uncaught error from a failed call",
+		next: "Check the system that the error names, which may be a broker."},
 	{kinds: otherErrors, only: isCrash, reported: "an uncaught error", next: fixOrRollBack},
 	{kinds: kinds(clientfacts.Seek), only: isRetry, reported: "repeated seeks", next: fixRetriedError},
 	{kinds: kinds(clientfacts.Blocked), only: isRecurring, reported: "a consumer's thread that stays in one call", next: limitBlockedCall},

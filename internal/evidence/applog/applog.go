@@ -42,7 +42,7 @@ type Logs struct {
 
 // file is one input.
 type file struct {
-	name string
+	name, unrotated string
 	// savedAt is the latest time that the file can cover.
 	savedAt int64
 	streams map[string]*stream
@@ -91,7 +91,7 @@ func (l *Logs) ReadOfPod(name string, r io.Reader, isConsumer bool, memberIDs []
 }
 
 func (l *Logs) newFile(name string) *file {
-	return &file{name: name, savedAt: l.now, streams: make(map[string]*stream), votes: make(map[int64]int)}
+	return &file{name: name, unrotated: unrotated(name), savedAt: l.now, streams: make(map[string]*stream), votes: make(map[int64]int)}
 }
 
 func (l *Logs) read(f *file, r io.Reader) (err error) {

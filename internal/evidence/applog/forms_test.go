@@ -132,3 +132,26 @@ func TestLogsThatAreTooLargeToSortAreReported(t *testing.T) {
 	slices.Reverse(lines)
 	assert.Regexp(t, `^app.log starts with its newest line, .* its first \d+ lines were read`, report(t, strings.Join(lines, "")).Notes[0])
 }
+
+func TestJoinInTheNextRotatedFileEndsAnError(t *testing.T) {
+	timeout := started + once(onset, "WARN [Consumer clientId=billing-1, groupId=billing] consumer poll timeout has expired.")
+	rejoin := once(onset.Add(time.Minute), joinOf("1", "billing"))
+	for names, isFinal := range map[[2]string]bool{
+		{"a.zip:app.log.1.gz", "a.zip:app.log"}: false, {"app-2027-01-01.3.log", "app.log"}: false, {"app-0.log", "app-1.log"}: true,
+	} {
+		logs := New(billing())
+		require.NoError(t, logs.Read(names[1], strings.NewReader(rejoin), time.Time{}))
+		require.NoError(t, logs.Read(names[0], strings.NewReader(timeout), time.Time{}))
+		assert.Equal(t, isFinal, logs.Finish(nil).Facts.Events[0].IsFinal, names)
+	}
+}
+
+func TestFilesShareTheNoteAboutTheirZone(t *testing.T) {
+	logs := New(billing())
+	for _, name := range []string{"a.log", "b.log"} {
+		require.NoError(t, logs.Read(name, strings.NewReader(onset.Format(time.DateTime)+" INFO started"), time.Time{}))
+	}
+	notes := logs.Finish(nil).Report(nil, utc, true).Notes
+	require.Len(t, notes, 1)
+	assert.Contains(t, notes[0], "The times in a.log and b.log were read as ")
+}

@@ -3,6 +3,7 @@ package applog
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,6 +28,7 @@ func (n *notes) ownLogs() []*stream {
 
 func (n *notes) list() []string {
 	all := []string{}
+	all = append(all, n.aboutAssumedZones()...)
 	for _, f := range n.logs.files {
 		all = append(all, n.aboutFile(f), n.aboutUnread(f))
 	}
@@ -39,19 +41,38 @@ func (n *notes) list() []string {
 }
 
 func (n *notes) aboutFile(f *file) string {
-	name, zone := humanize.Escape(f.name), time.UnixMilli(f.savedAt).In(f.zone).Format("UTC-07:00")
-	hasEntries := slices.ContainsFunc(n.ownLogs(), func(s *stream) bool { return s.file == f })
-	switch basis := n.zones[f]; {
+	name := humanize.Escape(f.name)
+	switch {
 	case f.IsBinary:
 		return name + " is not text. Pass a log or a thread dump, which may be gzipped or in a zip or tar archive."
 	case !slices.ContainsFunc(n.logs.streams, func(s *stream) bool { return s.file == f && (s.entries > 0 || s.isReal) }):
 		return name + " is empty."
-	case hasEntries && basis == zoneOverridesFlag:
-		return fmt.Sprintf("--client-log-zone was ignored for %s, whose joins match the cluster's only in %s.", name, zone)
-	case hasEntries && basis == zoneIsAssumed:
-		return fmt.Sprintf("The times in %s were read as %s. If that is wrong, add --client-log-zone.", name, strings.TrimSuffix(zone, "+00:00"))
+	case n.zones[f] == zoneOverridesFlag && n.hasEntries(f):
+		return fmt.Sprintf("--client-log-zone was ignored for %s, whose joins match the cluster's only in %s.", name, f.zoneName())
 	}
 	return ""
+}
+
+func (f *file) zoneName() string { return time.UnixMilli(f.savedAt).In(f.zone).Format("UTC-07:00") }
+
+func (n *notes) hasEntries(f *file) bool {
+	return slices.ContainsFunc(n.ownLogs(), func(s *stream) bool { return s.file == f })
+}
+
+// aboutAssumedZones returns one note for each zone that was only assumed, because an archive can have many files.
+func (n *notes) aboutAssumedZones() (all []string) {
+	namesByZone := make(map[string][]string)
+	for _, f := range n.logs.files {
+		if n.zones[f] == zoneIsAssumed && n.hasEntries(f) {
+			zone := strings.TrimSuffix(f.zoneName(), "+00:00")
+			namesByZone[zone] = append(namesByZone[zone], humanize.Escape(f.name))
+		}
+	}
+	for _, zone := range slices.Sorted(maps.Keys(namesByZone)) {
+		names := humanize.And(humanize.Limit(slices.Compact(namesByZone[zone]), 2))
+		all = append(all, fmt.Sprintf("The times in %s were read as %s. If that is wrong, add --client-log-zone.", names, zone))
+	}
+	return all
 }
 
 // aboutUnread says if a file may hold evidence that was not used.

@@ -165,6 +165,7 @@ func (c *cluster) observe() observation {
 		Kind: c.kind, Code: c.code, Count: run.count, Last: s.actual(run.last, c.form), Topic: c.topic, Partition: c.partition, Offset: c.offset,
 		IsFinal: c.lastEntry > max(s.lastJoinOf(c.consumer), s.lastResume), Dependency: c.dependency, SparesProcess: c.endsThread,
 	}}
+	o.IsFinal = o.IsFinal && !s.rejoinsAfterRotation()
 	// In a process with several groups, an entry that names none may be about any of them.
 	endsAll := c.isCrash && !c.endsThread
 	mayBeOthers := len(s.others) > 0 && c.owner == ofStream && !c.isAtCommit() && !endsAll

@@ -66,7 +66,7 @@ func (w *wrapping) inOwnZone(wrapper, own logline.Time) logline.Time {
 }
 
 // lacksLevel reports whether a line is the message of an entry whose level a log service has moved to a field. A service also assigns a
-// level to lines that never had one, such as those of an uncaught error, by the stream that they were written to.
+// level to lines that never had one, such as an uncaught error's lines, by the stream that they were written to.
 func (s *stream) lacksLevel(l *logline.Line) bool {
 	hasHeader := l.Level != logline.NoLevel || l.Time.Form != logline.Absent
 	isInCrashOrDump := s.entry.isOpen && s.entry.isCrash || s.current != nil

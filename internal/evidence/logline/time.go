@@ -68,7 +68,7 @@ func (t Time) Complete(latest int64) Time {
 func ParseTime(b []byte) (t Time, n int) {
 	year, month, day, form := 1970, 1, 1, Local
 	switch {
-	case len(b) < len("00:00:00") || !isDigit(b[1]) && (b[3] != ' ' || !isDigit(b[5]) && b[5] != ','):
+	case len(b) < len("00:00:00") || !isDigit(b[1]) && !mayStartWithMonth(b):
 		return t, 0
 	case startsWithDate(b):
 		year, month, day, n = 100*twoDigits(b)+twoDigits(b[2:]), twoDigits(b[5:]), twoDigits(b[8:]), 11
@@ -103,6 +103,9 @@ func ParseTime(b []byte) (t Time, n int) {
 	}
 	return parseClock(b, n, year, month, day, form)
 }
+
+// mayStartWithMonth reports whether b, which has at least six bytes, may start with "Jan 02", "Jan  2" or "Jan 2,".
+func mayStartWithMonth(b []byte) bool { return b[3] == ' ' && (isDigit(b[5]) || b[5] == ',') }
 
 // startsWithDate and startsWithClock are hasShape for the most frequent shapes, without a loop.
 func startsWithDate(b []byte) bool {

@@ -26,7 +26,7 @@ func (h *header) has(wanted role) bool {
 	return slices.ContainsFunc(h.columns, func(f field) bool { return f.role == wanted })
 }
 
-// isOfLog reports whether the columns are those of a log, even if none has the messages.
+// isOfLog reports whether the table holds a log, even if no column has the messages.
 func (h *header) isOfLog() bool {
 	if len(h.columns) == 1 { // a line of a log can be a single word such as "log" too
 		return slices.Contains([]string{"message", "@message", "@timestamp"}, strings.ToLower(h.columns[0].name))

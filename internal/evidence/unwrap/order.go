@@ -52,7 +52,7 @@ type entry struct {
 	look                  look
 }
 
-// maxSources limits the processes that are told apart. The others have the number 0.
+// maxSources limits the processes that are distinguished. The others have the number 0.
 const maxSources = 2000
 
 func (s *sorter) reset(take func(*Line)) {

@@ -129,7 +129,8 @@ func (x *Set) add(a ACL) (understood bool) {
 		in, at.name, understood = x.prefixed, "", false
 	}
 	e.ignored = !understood && !e.deny
-	if in[at] = append(in[at], e); a.ResourceType == Group && e.allows(opRead) {
+	in[at] = append(in[at], e)
+	if a.ResourceType == Group && e.allows(opRead) {
 		x.groupReaders[e.principal] = true
 	}
 	return understood

@@ -79,9 +79,11 @@ func OperationName(op int8) string {
 	return map[int8]string{opAll: "ALL", opRead: "READ", opWrite: "WRITE", opDescribe: "DESCRIBE"}[op]
 }
 
+var resourceNames = map[int8]string{Topic: "topic", Group: "group", 4: "cluster", TransactionalID: "transactional-id"}
+
 // ResourceName returns the name of a resource type that a consumer or its producer uses.
 func ResourceName(kind int8) string {
-	return map[int8]string{Topic: "topic", Group: "group", 4: "cluster", TransactionalID: "transactional-id"}[kind]
+	return resourceNames[kind]
 }
 
 // Covers reports whether the set has any ACL for a resource.

@@ -231,7 +231,8 @@ func (r *Rates) expectsMessages(at int64) bool {
 	usual, days, knowsLastWeek := r.onEarlierDays(at)
 	mayBeWeekend := mayStartWeekend(at) || mayStartWeekend(at-day)
 	hasDropped := r.Shift.Kind == Dropped && r.Shift.Lasts()
-	return hasDropped || days >= 2 && isSubstantial(rateOf(usual)) && (knowsLastWeek || !mayBeWeekend)
+	isKnown := days >= 2 && (knowsLastWeek || !mayBeWeekend)
+	return hasDropped || isKnown && isSubstantial(rateOf(usual))
 }
 
 // wasSilentLastWeek reports whether the topic was silent for an hour around this time a week ago. It looks back two hours, because

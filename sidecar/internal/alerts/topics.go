@@ -19,7 +19,8 @@ func (o *Observation) continueTopicAlerts(active []notify.Alert) {
 		isActive[active[i].Key] = true
 	}
 	for _, key := range o.Sender.Firing() {
-		if firing[key] = true; key.Topic != "" && !isActive[key] {
+		firing[key] = true
+		if key.Topic != "" && !isActive[key] {
 			earlier := o.Sender.FiringAlert(key)
 			earlier.Key = key
 			vacated = append(vacated, earlier)

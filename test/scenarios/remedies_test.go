@@ -45,6 +45,7 @@ const (
 	noChange      = "These say where to look, or describe a state. They ask for no change that could be tested."
 	outsideKafka  = "These ask for a change outside Kafka and its clients, such as recovering data or repairing a host, which cannot be tested here."
 	inKubernetes  = "These ask for a check or a change in Kubernetes, in which the trials do not run."
+	otherVersion  = "This asks for another version of Kafka or of the client than the trials run."
 	otherSubjects = "Most findings about a broker, a topic or the cluster have no trial. The [recorded broker faults](README.md#broker-faults) end with their repairs."
 )
 
@@ -58,6 +59,7 @@ var untried = map[string]string{
 		cause/joinRefused cause/lateCommit cause/membersLost cause/membersRestart cause/offsetReset cause/openTransaction cause/partitionUnavailable
 		cause/processingSlowed cause/rareCommits cause/retryDelay cause/secondCommitter cause/securityFailure cause/seek
 		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork cause/undersized`,
+	otherVersion: `cause/unsupportedVersion`,
 	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
 		cause/brokerCutOff cause/brokerExited cause/brokerFrozen cause/certificateExpired cause/connectionLimit cause/listenerFailed
 		cause/brokerFailed cause/brokerShutdown cause/brokerStarting
@@ -65,7 +67,7 @@ var untried = map[string]string{
 		cause/diskFailed cause/diskFull
 		cause/brokerSlow cause/hostStopped cause/logTruncated cause/recordsDeleted cause/remoteStorage cause/retention`,
 	inKubernetes: `cause/oomKilled cause/probeFailed cause/hung cause/imagePull cause/cannotStart cause/unschedulable cause/nodeDown
-		cause/scaledDown cause/suspended cause/evicted cause/podDeleted cause/rollout`,
+		cause/scaledDown cause/suspended cause/evicted cause/podDeleted cause/rollout cause/restartedInPlace cause/stuckTerminating`,
 }
 
 // documentedTerms returns the kinds of findings, the causes and the kinds of advice that the manual lists.
@@ -106,7 +108,7 @@ func TestEveryRemedyIsAccountedFor(t *testing.T) {
 	slices.Sort(rows)
 	terms = slices.DeleteFunc(slices.Compact(terms), func(term string) bool { return strings.HasPrefix(term, "rebalance/") })
 	text := "| remedy for | client and protocol | what the trial does |\n|---|---|---|\n" + strings.Join(rows, "") + "\n## Without a trial\n"
-	for _, reason := range []string{outsideKafka, inKubernetes, noChange} {
+	for _, reason := range []string{outsideKafka, inKubernetes, otherVersion, noChange} {
 		terms, text = append(terms, strings.Fields(untried[reason])...), text+"\n"+reason+"\n\n"+codeList(untried[reason])+"\n"
 	}
 	text += "\n" + otherSubjects + "\n"

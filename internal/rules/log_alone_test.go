@@ -27,6 +27,9 @@ func TestReadLogAlone(t *testing.T) {
 		reported string
 		lasts    bool
 	}{
+		"a crash from a failed call": {
+			[]facts.Event{{Kind: facts.DependencyFailed, Count: 1, IsCrash: true, IsFinal: true, Offset: -1}}, "an uncaught error from a failed call", true,
+		},
 		"a cause and its effect":      {[]facts.Event{lasting(facts.Unreachable), lasting(facts.AuthenticationFailed)}, "a failed SASL authentication", true},
 		"an old and a current error":  {[]facts.Event{ended(facts.AuthenticationFailed), lasting(facts.Throttled)}, "throttling by the brokers", true},
 		"only an old error":           {[]facts.Event{ended(facts.TLSFailed)}, "a failed TLS handshake with a broker", false},

@@ -16,7 +16,7 @@ func (l *Line) cutCollector(b []byte) []byte {
 		return b
 	}
 	t, n := ParseTime(b)
-	if n == 0 || n < len(b) && b[n] != ' ' && b[n] != '\t' {
+	if n == 0 || n < len(b) && b[n] != ' ' {
 		return b
 	}
 	rest := b[min(n+1, len(b)):]

@@ -286,6 +286,10 @@ func (p *prefix) cut(line *Line) bool {
 	if len(source) == 0 && p.isCollectors {
 		source = bytes.TrimSpace(p.names)
 	}
+	// Grafana's second column is the time again, and a stack trace can follow it.
+	if column, n := logline.ParseTime(rest); column.Form == logline.Zoned && bytes.HasSuffix(p.shape, []byte("\t")) && hasAnyPrefix(rest[n:], "\t") {
+		t, rest = column, rest[n+1:]
+	}
 	*line = Line{Source: source, Time: cmp.Or(collected, t), Text: rest}
 	return true
 }

@@ -76,10 +76,6 @@ func (p *podInquiry) troubleFact(failing []int) fact {
 		} else if t.IsOfProxy {
 			f.fix = "Raise the proxy's memory limit."
 		}
-	case podfacts.NodeDown:
-		if p.IsStatefulSet { // two pods with one identity can corrupt their state
-			f.check = "Check the pod's node. Force-delete the pod only once you know that the node is off."
-		}
 	case podfacts.Crashed:
 		f.check, e.checkStep = findOutWhyItExits, podfacts.ReadLog
 		if t.WasKilled {

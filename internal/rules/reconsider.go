@@ -41,6 +41,13 @@ func FailingPods(p *Problem, pods *podfacts.Facts) []int {
 	return nil
 }
 
+// IsRestartHarmful reports whether a restart of the members does harm under any of a finding's candidates that remains possible.
+func IsRestartHarmful(candidates []rootcause.Candidate) bool {
+	all, _ := new(inquiry).recall(candidates)
+	restart := judgment{hypothesis: &hypothesis{Action: restartsMembers}, isProven: len(candidates) > 0 && candidates[0].IsProven}
+	return !isHarmless(append([]judgment{restart}, all...))
+}
+
 // Reconsider returns the conclusion that the pods lead to.
 func Reconsider(e *Earlier, pods *podfacts.Facts) Conclusion {
 	f := &Finding{Kind: e.Kind, Severity: e.Severity, Place: e.Place, ClientEvent: e.ClientEvent}

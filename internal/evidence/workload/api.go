@@ -191,13 +191,13 @@ func (c *Cluster) object(ctx context.Context, kind, namespace, name string) (*ob
 	return all[0], nil
 }
 
-// serves reports whether a custom kind's API is installed. Unlike a list, this needs no permission beyond authentication.
-func (c *Cluster) serves(ctx context.Context, kind string) bool {
+// mayServe reports whether a custom kind's API may be installed. Unlike a list, this needs no permission beyond authentication.
+func (c *Cluster) mayServe(ctx context.Context, kind string) bool {
 	body, err := c.open(ctx, "/apis/"+apiGroups[kind], nil)
 	if err == nil {
 		body.Close()
 	}
-	return err == nil
+	return !hasStatus(err, http.StatusNotFound)
 }
 
 // maxRequests limits the concurrent requests.

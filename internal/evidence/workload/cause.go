@@ -111,6 +111,10 @@ func (w *Workload) nameStep(r *api.PodReference, next string) (_, command string
 	case step == podfacts.DumpThreads:
 		return w.threadDump(p)
 	case step == podfacts.DescribePod:
+		// Two pods with one identity can corrupt their state. The warning is added here so that it does not depend on the sidecar's release.
+		if mayStillRun := t != nil && (t.cause == nodeDown || t.cause == terminating); mayStillRun && w.top.hasStableNames() {
+			next += " Force-delete the pod only once you know that the node is off."
+		}
 		return next, kubectl("describe", "pod", p.name())
 	case step == podfacts.ReadLog && t != nil && t.status != nil:
 		return next, w.logsCommand(t)

@@ -64,13 +64,13 @@ func (w *Workload) exits() (all []*exit) {
 // stopsPod reports whether the kubelet has killed a container because its pod ends. A pod that is still live only got a new sandbox.
 func (w *Workload) stopsPod(e *event) bool {
 	p := w.pod(e.InvolvedObject.Name)
-	return e.stopsContainer() && (p == nil || !e.isOf(p) || !p.isLive())
+	return e.stopsMainContainer() && (p == nil || !e.isOf(p) || !p.isLive())
 }
 
 // wasStopped reports whether a pod is being deleted or was evicted. An evicted pod whose process exits cleanly looks as if it had
 // completed.
 func (w *Workload) wasStopped(p *pod) bool {
-	return p.Metadata.DeletionTimestamp != 0 || p.hasEnded() && w.lastEvent(func(e *event) bool { return e.stopsContainer() && e.isOf(p) }) != nil
+	return p.Metadata.DeletionTimestamp != 0 || p.hasEnded() && w.lastEvent(func(e *event) bool { return e.stopsMainContainer() && e.isOf(p) }) != nil
 }
 
 func (w *Workload) containerExits(p *pod, s *containerStatus, grace int64) (all []*exit) {
@@ -81,7 +81,8 @@ func (w *Workload) containerExits(p *pod, s *containerStatus, grace int64) (all 
 		}
 		cause, probe := w.classify(p, s.Name, t)
 		e := &exit{pod: p.name(), container: s.Name, cause: cause, startedAt: int64(t.StartedAt), at: int64(t.FinishedAt), latest: int64(t.FinishedAt)}
-		if e.predicate = describeEnd(p, s.Name, cause, probe, t); p.Status.Phase == "Succeeded" && p.Metadata.owner().Kind == job {
+		e.predicate = describeEnd(p, s.Name, cause, probe, t)
+		if cause == crashed && p.isCompletion(t) {
 			e.cause, e.predicate = "", "completed"
 		}
 		all = append(all, e)

@@ -18,7 +18,7 @@ func (w *Workload) extractFacts() *podfacts.Facts {
 		IsJob: w.isJob(), IsStatefulSet: top.kind == statefulSet,
 		IsSuspended: top.kind == cronJob && top.Spec.Suspend, IsScaledToZero: top.isScaledToZero(),
 		IsScaledByKEDA: w.scaledObjectName() != "", IsPausedByKEDA: len(w.pauses()) > 0,
-		CannotCreatePods: conditionOf(top.Status.Conditions, "ReplicaFailure").Status == "True",
+		CannotCreatePods: top.cannotCreatePods(),
 	}
 	if e := w.lastScaleToZero(); e != nil && !w.mayBePaused() {
 		f.FormerReplicas = scalingOf(e).from
@@ -43,9 +43,7 @@ func (w *Workload) extractFacts() *podfacts.Facts {
 
 // isJob reports whether no controller keeps a number of pods running.
 func (w *Workload) isJob() bool {
-	policy := w.top.template().Spec.RestartPolicy
-	runsToCompletion := policy == "Never" || policy == "OnFailure"
-	return w.top.kind == job || w.top.kind == podKind || w.top.children() == job || runsToCompletion
+	return w.top.kind == job || w.top.kind == podKind || w.top.children() == job || w.top.template().Spec.runsToCompletion()
 }
 
 func (w *Workload) factsOfPod(p *pod) podfacts.Pod {

@@ -20,7 +20,7 @@ func (w *Workload) findScaledObject(ctx context.Context) {
 		}
 	}
 	// The view role does not cover ScaledObjects.
-	if err != nil && w.top.isScaledToZero() && w.cluster.serves(ctx, scaledObject) {
+	if err != nil && w.top.isScaledToZero() && w.cluster.mayServe(ctx, scaledObject) {
 		w.kedaErr = err
 	}
 }

@@ -19,7 +19,9 @@ func (w *Workload) nodeLostAt(p *pod) int64 {
 		return 0
 	}
 	if e := w.lastEvent(func(e *event) bool { return e.Reason == "NodeNotReady" && e.isOf(p) && e.last() >= since-skew }); e != nil {
-		if hasReturned := ready.Reason != "" && p.lastReport() > e.last()+skew; hasReturned {
+		// A pod that was Ready until the event had no reason, and only a kubelet adds one.
+		wasReady := since >= e.last()-skew
+		if hasReturned := ready.Reason != "" && (wasReady || p.lastReport() > e.last()+skew); hasReturned {
 			return 0
 		}
 		return since

@@ -124,6 +124,10 @@ func (o *object) hasStableNames() bool { return o.kind == statefulSet || o.kind 
 
 func (o *object) isScaledToZero() bool { return o.Spec.Replicas != nil && *o.Spec.Replicas == 0 }
 
+func (o *object) cannotCreatePods() bool {
+	return conditionOf(o.Status.Conditions, "ReplicaFailure").Status == "True"
+}
+
 func (o *object) template() *template {
 	if o.kind == cronJob {
 		return &o.Spec.JobTemplate.Spec.Template
@@ -210,6 +214,10 @@ func (s *podSpec) lasting() []container {
 	return slices.Concat(s.Containers, slices.DeleteFunc(slices.Clone(s.InitContainers), isOneOff))
 }
 
+func (s *podSpec) runsToCompletion() bool {
+	return s.RestartPolicy == "Never" || s.RestartPolicy == "OnFailure"
+}
+
 // grace returns the termination grace period.
 func (s *podSpec) grace() int64 {
 	return *cmp.Or(s.TerminationGracePeriodSeconds, new(int64(30))) * second
@@ -240,6 +248,11 @@ func (p *pod) hasEnded() bool { return p.Status.Phase == "Failed" || p.Status.Ph
 
 // isLive reports whether the pod has neither ended nor been deleted.
 func (p *pod) isLive() bool { return !p.hasEnded() && p.Metadata.DeletionTimestamp == 0 }
+
+// isCompletion reports whether a container has done its work. A sidecar may keep its pod running.
+func (p *pod) isCompletion(t *termination) bool {
+	return t.ExitCode == 0 && p.Spec.runsToCompletion() && p.Metadata.owner().Kind == job
+}
 
 // statuses returns the statuses of the containers that run as long as the pod.
 func (p *pod) statuses() (all []*containerStatus) {
@@ -304,6 +317,11 @@ func (e *event) isOf(p *pod) bool { return e.InvolvedObject.UID == p.Metadata.UI
 // that it restarts in place, as after a failed probe or a resize (killContainer and computePodActions in kuberuntime).
 func (e *event) stopsContainer() bool {
 	return e.Reason == "Killing" && strings.Contains(e.Message, "Stopping container")
+}
+
+// stopsMainContainer excludes the native sidecars, which the kubelet also stops when the other containers have ended by themselves.
+func (e *event) stopsMainContainer() bool {
+	return e.stopsContainer() && !strings.HasPrefix(e.InvolvedObject.FieldPath, "spec.initContainers")
 }
 
 // restartReason returns a phrase that says why the kubelet has restarted a container whose pod was changed, or "".

@@ -3,6 +3,7 @@ package workload
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -97,7 +98,8 @@ func (f *finder) borrowerOf(ctx context.Context, d *object) *object {
 	for _, set := range sets {
 		owner := set.Metadata.owner()
 		isKnown := slices.ContainsFunc(rollouts, func(r *object) bool { return r.Metadata.UID == owner.UID })
-		if owner.Kind == argoRollout && !isKnown {
+		hasTemplate := reflect.DeepEqual(set.template().Spec.Containers, d.template().Spec.Containers) // selectors can overlap
+		if owner.Kind == argoRollout && !isKnown && hasTemplate {
 			return f.parent(ctx, set)
 		}
 	}

@@ -43,6 +43,16 @@ func (w *world) deployOne(s dict, statuses ...any) dict {
 	return w.pod(onlyPod, "10.0.0.5", longAgo+20, s, statuses...)
 }
 
+// runJob adds a Job with one old pod, and returns the pod's status.
+func (w *world) runJob(s dict, statuses ...any) dict {
+	s["restartPolicy"] = "Never"
+	w.add("jobs", dict{"metadata": meta(first, longAgo+20, "", ""), "spec": dict{"template": dict{"spec": s}}})
+	status := w.pod(onlyPod, "10.0.0.5", longAgo+20, s, statuses...)
+	m := w.last("pods", "metadata")
+	m["ownerReferences"], m["labels"] = meta("", 0, job, first)["ownerReferences"], dict{"job-name": first}
+	return status
+}
+
 func steady(name string, isReady bool) dict {
 	return dict{"name": name, "ready": isReady, "state": dict{"running": dict{"startedAt": stamp(longAgo)}}}
 }
@@ -90,6 +100,30 @@ func TestLostNodes(t *testing.T) {
 			w.deployOne(app("1"), crashing())["conditions"] = unready(600, "ContainersNotReady", "False")
 			w.event(podKind, onlyPod, "NodeNotReady", "Node is not ready", 500)
 		}, want: "Why Pod .* is in a crash loop"},
+		"a node that has returned with a pod that is not Ready": {build: func(w *world) {
+			w.deployOne(app("1"), steady("app", false))["conditions"] = unready(290, "ContainersNotReady", "False")
+			w.event(podKind, onlyPod, "NodeNotReady", "Node is not ready", 290)
+		}, want: "Why Unknown.*app is not ready", never: "node"},
+		"a pod that was not Ready before, so that nothing shows the loss": {build: func(w *world) {
+			set(w, 5000, 4700)
+			w.last("pods", "status")["conditions"] = unready(6000, "ContainersNotReady", "False")
+		}, want: "Why Pod billing-0 has been stuck in Terminating.*only once you know that the node is off"},
+		"a StrimziPodSet": {build: func(w *world) {
+			set(w, 5000, 4700)
+			delete(w.lists, "statefulsets")
+			w.setOwner("pods", "core.strimzi.io/v1beta2", strimziPodSet, "billing")
+		}, want: stuck},
+		"a stuck pod whose replacement exceeds a quota": {build: func(w *world) {
+			w.deployOne(app("1"), steady("app", true))
+			w.last("pods", "metadata")["deletionTimestamp"] = stamp(200)
+			w.lists["deployments"][0].(dict)["status"] = dict{"conditions": array{dict{"type": "ReplicaFailure", "status": "True", "message": "quota"}}}
+		}, want: "Why No pod can be created"},
+		"a stuck pod of a suspended CronJob": {build: func(w *world) {
+			w.runJob(app("1"), steady("app", true))
+			w.last("pods", "metadata")["deletionTimestamp"] = stamp(200)
+			w.last("jobs", "metadata")["ownerReferences"] = meta("", 0, cronJob, "nightly")["ownerReferences"]
+			w.add("cronjobs", dict{"metadata": meta("nightly", longAgo, "", ""), "spec": dict{"suspend": true}})
+		}, want: "Why The CronJob is suspended"},
 		"a Deployment's pod that has been replaced": {build: func(w *world) {
 			w.deployOne(app("1"), steady("app", true))["conditions"] = unready(290, "", "True")
 			w.last("pods", "metadata")["deletionTimestamp"] = stamp(100)
@@ -129,6 +163,27 @@ func TestOtherContainers(t *testing.T) {
 			s["resources"] = dict{"limits": dict{"memory": "1Gi"}}
 			w.deployOne(s, looping("OOMKilled", sigkill, 32, 30))
 		}, want: "OOM-killed with a pod-level memory limit of 1Gi.*Next Raise the memory limit"},
+	})
+}
+
+func TestJobsWithSidecars(t *testing.T) {
+	ended := func(reason string, code int) dict {
+		return dict{"name": "app", "state": looping(reason, code, longAgo+10, 300)["lastState"]}
+	}
+	native := func(phase string, own dict) func(*world) {
+		return func(w *world) {
+			status := w.runJob(app("1"), own)
+			status["phase"], status["conditions"] = phase, unready(300, "PodCompleted", "False")
+			w.event(podKind, onlyPod, "Killing", "Stopping container istio-proxy", 300)
+			w.last("events", "involvedObject")["fieldPath"] = "spec.initContainers{istio-proxy}"
+		}
+	}
+	checkSituations(t, map[string]situation{
+		"a native sidecar ends with the job":  {native("Succeeded", ended("Completed", 0)), "Why Unknown.*completed at", "deleted"},
+		"a native sidecar ends after a crash": {native("Failed", ended("OOMKilled", sigkill)), "Why Pod .* was OOM-killed", "deleted"},
+		"a classic sidecar outlives the job": {func(w *world) {
+			w.runJob(app("1"), ended("Completed", 0), steady("istio-proxy", true))
+		}, "Why Unknown.*completed at", "failed|exit code"},
 	})
 }
 
@@ -215,6 +270,12 @@ func TestOtherControllers(t *testing.T) {
 			delete(w.last("rollouts", "spec"), "workloadRef")
 			choose(w, "deploy/billing")
 		}, want: "Why It is scaled to 0 replicas"},
+		"another Rollout with the same labels, without permission": {build: func(w *world) {
+			lend(w)
+			w.last("deployments", "spec")["template"] = dict{"spec": spec(box("worker", "worker:1"))}
+			w.refuse(http.StatusForbidden, "rollouts")
+			choose(w, "deploy/billing")
+		}, want: "Why It is scaled to 0 replicas", never: "undo"},
 		"a StrimziPodSet of an older release": {build: func(w *world) {
 			own(w, "core.strimzi.io/v1beta2", strimziPodSet, "10.0.0.")
 			w.last("pods", "metadata")["ownerReferences"].(array)[0].(dict)["controller"] = false
@@ -242,6 +303,10 @@ func TestOtherControllers(t *testing.T) {
 			scaled(nil)(w)
 			w.refuse(http.StatusForbidden, "scaledobjects")
 		}, want: "ScaledObjects could not be read: permission denied. One of them may be paused", never: "--replicas"},
+		"KEDA's API fails": {build: func(w *world) {
+			scaled(nil)(w)
+			w.refuse(http.StatusInternalServerError, "scaledobjects", "v1alpha1")
+		}, want: "One of them may be paused", never: "--replicas"},
 		"KEDA and Argo are not installed": {build: func(w *world) {
 			scaled(nil)(w)
 			delete(w.lists, "scaledobjects")
@@ -310,5 +375,33 @@ func TestRolloutThatChangesTheTopic(t *testing.T) {
 		"before it is a problem": {change("", 305), lag + "The subscription changed with " + rollout, "undo"},
 		"beside another problem": {change("hotPartition", 305), lag + "The subscription changed with .*Why Unknown", "undo"},
 		"long before":            {change("topicUnsubscribed", 2000), "Why Unknown", "590"},
+		"while a restart is harmful": {func(w *world) {
+			change("topicUnsubscribed", 305)(w)
+			restoring := &api.Differential{Candidates: []api.Candidate{{Cause: "stateRestore", Verdict: string(rootcause.CannotTell)}}}
+			w.Group.Diagnosis.Findings = append(w.Group.Diagnosis.Findings, api.Finding{Kind: "stuck", Severity: "warning", Differential: restoring})
+		}, "Why Probably because of " + rollout + ".*Next Find out whether", "undo"},
+		"while new pods cannot be scheduled": {func(w *world) {
+			change("topicUnsubscribed", 305)(w)
+			w.pod(next+"-ccccc", "", 305, app("2"))["conditions"] = array{dict{"type": "PodScheduled", "status": "False"}}
+		}, "Why Probably because of " + rollout + ".*Next Find out whether", "undo"},
+		"before another topic was deleted": {func(w *world) {
+			change("topicMissing", 305)(w)
+			w.Rebalances[1].Members[0].Before = &api.Assignment{"invoices": {0}, "bills": {0}}
+		}, "The subscription changed with .*Why Unknown", "undo"},
+	})
+
+	t.Run("the lag is known only in the second response", func(t *testing.T) {
+		w := newWorld(rootcause.CannotJoin, 300)
+		w.member("10.0.0.5", longAgo, 300)
+		change("topicUnsubscribed", 305)(w)
+		w.choice = Choice{kind: deployment, name: "billing"}
+		second := *w.Group
+		w.Group.Lag = nil
+		found, err := Find(t.Context(), w.serve(t), &w.Subject, w.choice)
+		require.NoError(t, err)
+		r, a := found.Report(), new(api.Answer)
+		r.Explain(&second)
+		r.Complete(a, nil)
+		assert.Regexp(t, lag, a.Impact)
 	})
 }

@@ -86,7 +86,7 @@ func (f *finder) firstError() error {
 
 // describeGap returns a sentence about what the search has missed, or "".
 func (f *finder) describeGap(ctx context.Context) string {
-	if f.unread[argoRollout] != nil && !f.serves(ctx, argoRollout) { // authorization precedes the check that a kind exists
+	if f.unread[argoRollout] != nil && !f.mayServe(ctx, argoRollout) { // authorization precedes the check that a kind exists
 		delete(f.unread, argoRollout)
 	}
 	var kinds []string

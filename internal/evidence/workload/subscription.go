@@ -1,11 +1,14 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/web/api"
@@ -19,6 +22,8 @@ type droppedTopics struct {
 	rollout  *revision
 	names    []string
 	messages int64
+	// hasOtherLag is set if messages are waiting in the subscribed topics too.
+	hasOtherLag bool
 	// why says what the rollout has changed, as a clause that starts with the rollout.
 	why string
 }
@@ -42,6 +47,7 @@ func (w *Workload) findDroppedTopics(g *api.Group) *droppedTopics {
 	if d.names == nil {
 		return nil
 	}
+	d.hasOtherLag = g.Lag.Messages != nil && *g.Lag.Messages > 0
 	d.why = w.describeRollout(d.rollout) + ". The new pods do not subscribe to " + listTopics(d.names, humanize.Or)
 	if len(g.SubscribedTopics) > 0 {
 		d.why += ", but to " + listTopics(g.SubscribedTopics, humanize.And)
@@ -82,6 +88,29 @@ func (w *Workload) lostOwnerIn(r *revision, topic string) bool {
 	return false
 }
 
+// hasOwnedAll reports whether there are topics, and each has had an owner. One that is missing now was then deleted, and not misnamed.
+func (w *Workload) hasOwnedAll(topics []string) bool {
+	owned := make(api.Assignment)
+	for _, rebalance := range w.Rebalances {
+		for _, change := range rebalance.Members {
+			maps.Copy(owned, *cmp.Or(change.Before, new(api.Assignment)))
+		}
+	}
+	return len(topics) > 0 && !slices.ContainsFunc(topics, func(topic string) bool { return len(owned[topic]) == 0 })
+}
+
+// isRestartHarmful reports whether a rollback, which restarts every member, would worsen another finding or a failure of the pods.
+func (w *Workload) isRestartHarmful(g *api.Group) bool {
+	isHarmed := func(f api.Finding) bool { return rules.IsRestartHarmful(candidatesOf(f.Differential)) }
+	var troubles []rootcause.Candidate
+	for _, p := range w.facts.Pods {
+		if p.IsActive && p.Trouble.Cause != "" {
+			troubles = append(troubles, rootcause.Candidate{Cause: string(p.Trouble.Cause), Verdict: rootcause.Supported})
+		}
+	}
+	return slices.ContainsFunc(g.Diagnosis.Findings, isHarmed) || rules.IsRestartHarmful(troubles)
+}
+
 // explainDroppedTopics makes the rollout the cause of a leading finding about the subscription. lead may be nil.
 func (r *Report) explainDroppedTopics(g *api.Group, lead *api.Finding) {
 	w := r.w
@@ -92,13 +121,15 @@ func (r *Report) explainDroppedTopics(g *api.Group, lead *api.Finding) {
 		return
 	}
 	concernsDropped := slices.ContainsFunc(r.dropped.names, func(topic string) bool { return len(lead.Partitions[topic]) > 0 })
-	isAboutIt := lead.Kind == "topicMissing" || lead.Kind == "topicUnsubscribed" && concernsDropped
+	isAboutIt := lead.Kind == "topicMissing" && !w.hasOwnedAll(g.SubscribedTopics) || lead.Kind == "topicUnsubscribed" && concernsDropped
 	if !isAboutIt || lead.Place == string(rootcause.InCluster) {
 		return
 	}
 	c := &Cause{Cause: string(rolledOut), Revision: r.dropped.rollout.number, Why: "Probably because of " + r.dropped.why + "."}
 	c.Next, c.Command = lead.Answer.Next, lead.Answer.Command
-	if restorable := w.facts.RestorableRevision; restorable > 0 {
+	if w.isRestartHarmful(g) {
+		c.Next, c.Command = "Find out whether that change was intended.", ""
+	} else if restorable := w.facts.RestorableRevision; restorable > 0 {
 		next := fmt.Sprintf("If that was not intended, and revision %d is safe to restore, roll back to it.", restorable)
 		c.Next, c.Command = w.nameStep(&api.PodReference{Step: string(podfacts.RollBack)}, next)
 	}
@@ -113,7 +144,7 @@ func (r *Report) addDroppedTopics(a *api.Answer) {
 		return
 	}
 	waiting := humanize.Count(d.messages, "message") + " in " + listTopics(d.names, humanize.And) + ", to which no member subscribes"
-	if hasLag := r.w.Group.Lag.Messages != nil && *r.w.Group.Lag.Messages > 0; hasLag && a.Impact != "" {
+	if d.hasOtherLag && a.Impact != "" {
 		waiting = a.Impact + "; also " + waiting
 	}
 	a.Impact = waiting

@@ -141,7 +141,7 @@ func (w *Workload) containerTrouble(p *pod, s *containerStatus) *trouble {
 	if s.State.Running != nil && w.Now-int64(s.State.Running.StartedAt) > recoveredAfter {
 		return nil
 	}
-	if t.cause, t.detail = w.classify(p, s.Name, t.last); t.cause == restarted {
+	if t.cause, t.detail = w.classify(p, s.Name, t.last); t.cause == restarted || t.cause == crashed && p.isCompletion(t.last) {
 		return nil
 	}
 	return t

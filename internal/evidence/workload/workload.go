@@ -201,7 +201,9 @@ func (w *Workload) isActive(p *pod) bool {
 		return p.isLive()
 	}
 	isStuck := w.isOverdue(p) || w.nodeLostAt(p) != 0
-	return isStuck && (w.top.hasStableNames() || !slices.ContainsFunc(w.pods, (*pod).isLive))
+	// A CronJob has no pods between its runs, and a controller that fails to create a pod is not waiting for the old one.
+	mayBeAwaited := w.top.kind != cronJob && !w.top.cannotCreatePods() && !slices.ContainsFunc(w.pods, (*pod).isLive)
+	return isStuck && (w.top.hasStableNames() || mayBeAwaited)
 }
 
 func (w *Workload) activePods() []*pod {

@@ -127,6 +127,11 @@ func (w *world) change(f func()) {
 	f()
 }
 
+func (w *world) requestsTo(id kafka.NodeID) (n int) {
+	w.change(func() { n = w.requests[id] })
+	return n
+}
+
 func (w *world) start(id kafka.NodeID) (*Watcher, *webtest.Cluster) {
 	watcher, c := w.add(id)
 	go watcher.Run(w.tb.Context())
@@ -154,7 +159,7 @@ func TestSidecarsShareOneReadingPerBroker(t *testing.T) {
 		pass(10 * time.Minute)
 		for id, watcher := range w.watchers {
 			assert.InDelta(t, brokers, watcher.Registry.Of(firstTopic).Rate, 0.5, "sidecar %d", id)
-			assert.LessOrEqual(t, w.requests[id], int(time.Since(w.began)/(minInterval/3))+1, "broker %d", id)
+			assert.LessOrEqual(t, w.requestsTo(id), int(time.Since(w.began)/(minInterval/3))+1, "broker %d", id)
 		}
 		w.change(func() { w.stoppedAt = time.Now() })
 		pass(3*time.Minute + 2*minInterval)
@@ -176,7 +181,7 @@ func TestSidecarOfAllGroupsSharesItsBrokersReading(t *testing.T) {
 			_, err := w.askPeer(t.Context(), 1, rowvalue.Encode(request{}))
 			require.NoError(t, err)
 		}
-		assert.Equal(t, 1, w.requests[1])
+		assert.Equal(t, 1, w.requestsTo(1))
 	})
 }
 
@@ -188,10 +193,10 @@ func TestMissingPeerIsNoSilence(t *testing.T) {
 		pass(10 * time.Minute)
 		require.Empty(t, problemOf(first))
 		w.change(func() { delete(w.watchers, 2) })
-		requests := w.requests[2]
+		requests := w.requestsTo(2)
 		pass(10 * time.Minute)
 		assert.Equal(t, traffic.NotRead, problemOf(first))
-		assert.Equal(t, requests, w.requests[2], "no other sidecar queries its broker")
+		assert.Equal(t, requests, w.requestsTo(2), "no other sidecar queries its broker")
 
 		w.change(func() { w.watchers[2] = second })
 		pass(10 * time.Minute)
@@ -284,7 +289,7 @@ func TestRequestsAreBounded(t *testing.T) {
 		w.start(kafka.NoNode)
 		pass(time.Minute)
 		assert.Equal(t, chunkPartitions, w.largest)
-		assert.Equal(t, 4*3, w.requests[1])
+		assert.Equal(t, 4*3, w.requestsTo(1))
 	})
 }
 
@@ -323,7 +328,7 @@ func BenchmarkMillionPartitions(b *testing.B) {
 			watcher.Registry.Save(true, 0, func(key string, row []byte) { stored += len(key) + len(row) })
 			b.ReportMetric(float64(heap()-before)/(1<<20), "heap-MiB")
 			b.ReportMetric(float64(stored)/(1<<20), "stored-MiB")
-			b.ReportMetric(float64(w.requests[1])/float64(b.N), "requests/broker")
+			b.ReportMetric(float64(w.requestsTo(1))/float64(b.N), "requests/broker")
 			b.ReportMetric(float64(w.peerBytes)/float64(b.N)/(1<<20), "peer-MiB/op")
 			b.ReportMetric(intervalFor(c.View()).Seconds(), "interval-s")
 			runtime.KeepAlive(watcher)

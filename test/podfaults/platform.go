@@ -73,7 +73,7 @@ var Platform = []Case{{
 	Want: []string{`OOM-killed with a pod-level memory limit of 96Mi`}, Never: []string{`no memory limit|without a memory limit`},
 }, {
 	Group: "busy", Workload: Workload{IsJava: true, IsBusy: true}, Message: "garbled",
-	Want: []string{`Unknown magic byte|RecordDeserializationException|the kubelet has probably rotated it`},
+	Want: []string{`Unknown magic byte|RecordDeserializationException|The kubelet may have rotated it`},
 }, {
 	Group: "new-topic", Causes: "rollout",
 	Workload: Workload{IsJava: true, Protocol: kip848}, Commands: []string{"set env deploy/new-topic TOPIC=shipper"},

@@ -142,14 +142,18 @@ func (r *logRead) describeGap() string {
 		periods = append(periods, "from "+r.at(period[0])+" to "+r.at(period[1]))
 	}
 	switch {
-	case r.beginsAt != 0:
-		return subject + " begins at " + r.at(r.beginsAt) + ", after the onset, so the kubelet has probably rotated it."
 	case r.err != nil && len(r.text) == 0:
 		return describeUnread(subject, r.err)
 	case r.err != nil:
 		return describeUnread("A part of t"+subject[1:], r.err)
+	case periods != nil && r.beginsAt != 0:
+		return subject + " begins at " + r.at(r.beginsAt) + ", after the onset, and was not read " + humanize.Or(periods) + "."
 	case periods != nil:
 		return subject + " is too large, and was not read " + humanize.Or(periods) + "."
+	case r.beginsAt != 0:
+		return subject + " begins at " + r.at(r.beginsAt) + ", after the onset. The kubelet may have rotated it."
+	case r.isOfProxy:
+		return "Only the proxy's log was read, and not the consumer's."
 	}
 	return ""
 }

@@ -90,7 +90,7 @@ func (w *Workload) Logs(ctx context.Context) []Log {
 	var logs []Log
 	var gaps []string
 	for _, read := range reads {
-		if gap := read.describeGap(); gap != "" {
+		if gap := read.describeGap(); gap != "" && !slices.Contains(gaps, gap) {
 			gaps = append(gaps, gap)
 		}
 		if len(read.text) > 0 {

@@ -147,6 +147,9 @@ func TestOtherContainers(t *testing.T) {
 		"a mesh proxy": {
 			build: func(w *world) { withSidecar(w, "istio-proxy", steady("app", true)) }, want: "Why .*The mesh proxy istio-proxy was OOM-killed",
 		},
+		"an Envoy of unknown purpose beside a crashing application": {
+			build: func(w *world) { withSidecar(w, "envoy", crashing()) }, want: "Why .*exit",
+		},
 		"a mesh proxy that takes the application with it": {
 			build: func(w *world) { withSidecar(w, "linkerd-proxy", crashing()) }, want: "Why .*The mesh proxy linkerd-proxy",
 		},

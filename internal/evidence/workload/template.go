@@ -56,7 +56,10 @@ func (s *podSpec) containersOf(group string) (names []string) {
 }
 
 // meshProxies holds the names of the containers that service meshes inject.
-var meshProxies = []string{"istio-proxy", "linkerd-proxy", "consul-dataplane", "kuma-sidecar", "envoy"}
+var meshProxies = []string{"istio-proxy", "linkerd-proxy", "consul-dataplane", "kuma-sidecar", plainEnvoy}
+
+// plainEnvoy is the proxy of AWS App Mesh, but also a common name for one that carries only incoming requests.
+const plainEnvoy = "envoy"
 
 // consumers returns the names of the containers that may run the group's consumer.
 func (p *pod) consumers(group string) []string {

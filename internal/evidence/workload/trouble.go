@@ -63,7 +63,8 @@ func (w *Workload) troubleOf(p *pod) *trouble {
 	}
 	own, proxy := w.consumerTrouble(p), w.proxyTrouble(p)
 	// An application that cannot reach anything crashes, or fails its probes.
-	if proxy != nil && (own == nil || own.cause == crashed || own.cause == probeFailed) {
+	mayFollow := own != nil && (own.cause == crashed || own.cause == probeFailed)
+	if proxy != nil && (own == nil || mayFollow && proxy.status.Name != plainEnvoy) {
 		return proxy
 	}
 	return own

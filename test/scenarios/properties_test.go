@@ -5,6 +5,7 @@ package scenarios
 import (
 	"flag"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,16 +38,26 @@ func TestProperties(t *testing.T) {
 	}
 }
 
-// reproducible omits the differences between the full mode and noise that some further replay lacks. An effect of the noise shows in
-// every replay. The order of two requests at the same instant does not, and can move a rate across a threshold.
+// betweenModes matches a violation that is a difference between two modes, and captures their names.
+var betweenModes = regexp.MustCompile(`: (\w+), but not (\w+): `)
+
+// reproducible omits the differences between two modes that some further replay lacks. An effect of the input shows in every replay.
+// The order of two requests at the same instant does not, and can move a rate across a threshold. A false assertion always counts.
 func reproducible(t *testing.T, path string, violations []string) []string {
 	const maxReplays = 8
-	isOfNoise := func(v string) bool {
-		return strings.Contains(v, "noise, but not full") || strings.Contains(v, "full, but not noise")
-	}
-	for i := 0; i < maxReplays && slices.ContainsFunc(violations, isOfNoise); i++ {
-		again := score.ReplayInDetail(t, []string{path}, truths(), []string{score.FullMode, "noise"}).Violations()
-		violations = slices.DeleteFunc(violations, func(v string) bool { return isOfNoise(v) && !slices.Contains(again, v) })
+	for range maxReplays {
+		var modes []string
+		for _, v := range violations {
+			if match := betweenModes.FindStringSubmatch(v); match != nil {
+				modes = append(modes, match[1:]...)
+			}
+		}
+		if len(modes) == 0 {
+			break
+		}
+		slices.Sort(modes)
+		again := score.ReplayInDetail(t, []string{path}, truths(), slices.Compact(modes)).Violations()
+		violations = slices.DeleteFunc(violations, func(v string) bool { return betweenModes.MatchString(v) && !slices.Contains(again, v) })
 	}
 	return violations
 }

@@ -56,7 +56,7 @@ func newReport(found rules.Report) Report {
 			Messages: f.Messages.Least(), MessagesIsBound: f.Messages.Least() > 0 && !f.Messages.IsExact(),
 			Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, Differential: f.Differential,
 			Exception: f.Exception, Place: f.Place, PlaceEvidence: f.PlaceEvidence, Ignored: f.Ignored, Command: f.Command, Answer: f.Answer, Outlook: f.Outlook(),
-			ClientEvent: f.ClientEvent, Pods: f.Pods, Parts: f.Parts, Instruction: f.Instruction,
+			ClientEvent: f.ClientEvent, Pods: f.Pods, Parts: f.Parts, Instruction: f.Instruction, Comparison: f.Comparison,
 			Subject: f.Subject, ExplainedBy: f.ExplainedBy, Groups: f.Groups, MoreGroups: f.MoreGroups,
 		})
 	}

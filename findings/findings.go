@@ -111,6 +111,8 @@ type Finding struct {
 	// Differential holds the candidate causes. It is nil for an informational finding, and for a kind that names its own cause.
 	// If a cause is supported, Summary, Evidence and Remedy are about that cause.
 	Differential *rootcause.Result
+	// Comparison holds the scope, the change of members and the attempts of a stall. It is nil for other findings.
+	Comparison *rootcause.Comparison
 	// Place says where the fault lies. It is empty for an informational finding. PlaceEvidence gives the reason in complete
 	// sentences, and is empty if the finding's own text does.
 	Place         rootcause.Place

@@ -53,6 +53,7 @@ type Finding struct {
 	Parts         shortanswer.Parts
 	Answer        shortanswer.Answer
 	Differential  *rootcause.Result
+	Comparison    *rootcause.Comparison
 	Place         rootcause.Place
 	PlaceEvidence string
 	Exception     string

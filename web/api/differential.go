@@ -56,7 +56,7 @@ func newDifferential(r *rootcause.Result) *Differential {
 
 // omitCandidates shortens a finding for a list of groups.
 func (f *Finding) omitCandidates() {
-	f.Answer, f.Parts = nil, nil
+	f.Answer, f.Parts, f.Comparison = nil, nil, nil
 	if f.Differential != nil {
 		f.Differential.Candidates = nil
 	}

@@ -80,6 +80,9 @@ type Finding struct {
 	// Differential holds the candidate causes. It is absent for an informational finding, and for a kind that names its
 	// own cause. If a cause is supported, the summary, the evidence and the remedy are about that cause.
 	Differential *Differential `json:"differential,omitempty"`
+	// Comparison holds the scope, the change of members and the attempts of a stall or a crash loop. It is absent for other
+	// findings, and in a list of groups. Older sidecars omit it.
+	Comparison *Comparison `json:"comparison,omitempty"`
 	// ClientEvent is the position, counted from 1, of the event in the request's [ClientFacts] that the finding rests on.
 	ClientEvent int `json:"clientEvent,omitempty"`
 	// Pods identifies the request's [PodFacts] that the leading cause or the next step rests on.
@@ -143,6 +146,7 @@ func newFinding(f *findings.Finding) Finding {
 		Notification: ignoredByRule(f), Command: f.Command, Answer: newFindingAnswer(f.Answer), Outlook: f.Outlook,
 		Subject: newSubject(f.Subject), ExplainedBy: newFindingID(f.ExplainedBy), AffectedGroups: newAffectedGroups(f),
 		ClientEvent: f.ClientEvent, Pods: NewPodReference(f.Pods), Parts: newAnswerParts(f.Parts),
+		Comparison: newComparison(f.Comparison),
 	}
 	if f.Command != "" {
 		out.Instruction = f.Instruction

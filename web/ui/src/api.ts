@@ -57,6 +57,17 @@ export interface AnswerPart {
   momentary?: boolean;
 }
 
+export interface Attempt {
+  memberId: string;
+  instanceId?: string;
+  clientId: string;
+  host: string;
+  from: string | null;
+  until: string | null;
+  incumbent?: boolean;
+  advancedElsewhere: string;
+}
+
 export interface Attention {
   count: number;
   critical?: number;
@@ -197,6 +208,14 @@ export interface Client {
 export interface ClockOff {
   broker: number;
   behindMs: number;
+}
+
+export interface Comparison {
+  scope?: string;
+  change?: string;
+  outcome?: string;
+  attempts?: Array<Attempt>;
+  omittedAttempts?: number;
 }
 
 export interface Cost {
@@ -350,6 +369,7 @@ export interface Finding {
   parts?: Array<AnswerPart>;
   outlook?: string;
   differential?: Differential;
+  comparison?: Comparison;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;
@@ -444,6 +464,7 @@ export interface GroupFinding {
   parts?: Array<AnswerPart>;
   outlook?: string;
   differential?: Differential;
+  comparison?: Comparison;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;

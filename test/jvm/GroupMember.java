@@ -44,6 +44,9 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  *   commit             commits the processed messages after each poll, as Spring Kafka does
  *   retry PARTITION OFFSET  processing this message always fails, and the member seeks back to it
  *   fail PARTITION OFFSET   processing this message crashes the process
+ *   at PARTITION OFFSET MS [exit|close]  this message, or with "* *" every message, takes MS milliseconds. The handler then
+ *                      succeeds, or the process exits, or the handler throws and the consumer is closed
+ *   await              responds when the consumer has been closed
  *   work MS            from now on each message takes MS milliseconds
  *   pause TOPIC        pauses the assigned partitions of a topic
  *   metadata BYTES     from now on commits carry that much metadata
@@ -65,6 +68,7 @@ public class GroupMember {
     private boolean commits;
     private volatile List<String> failing = List.of();
     private volatile List<String> fatal = List.of();
+    private volatile List<String> special = List.of();
     private Thread poller;
     private Consumer<String, String> consumer;
 
@@ -109,6 +113,8 @@ public class GroupMember {
             case "commit" -> commits = true;
             case "retry" -> failing = words;
             case "fail" -> fatal = words;
+            case "at" -> special = words;
+            case "await" -> poller.join();
             case "work" -> work = Long.parseLong(words.get(0));
             case "pause" -> wishes.add(() ->
                 consumer.pause(consumer.assignment().stream().filter(p -> p.topic().equals(words.get(0))).toList()));
@@ -137,6 +143,7 @@ public class GroupMember {
                 sleep(work);
                 List<String> position = List.of("" + message.partition(), "" + message.offset());
                 if (fatal.equals(position)) Runtime.getRuntime().halt(1);
+                handleSpecial(position);
                 if (failing.equals(position)) {
                     consumer.seek(partition, message.offset());
                     break;
@@ -149,6 +156,15 @@ public class GroupMember {
         } catch (CommitFailedException | RebalanceInProgressException e) {
             e.printStackTrace(); // the next poll rejoins the group
         }
+    }
+
+    private void handleSpecial(List<String> position) {
+        List<String> words = special;
+        if (words.isEmpty()) return;
+        if (!words.get(0).equals("*") && !words.subList(0, 2).equals(position)) return;
+        sleep(Long.parseLong(words.get(2)));
+        if (words.contains("exit")) Runtime.getRuntime().halt(1);
+        if (words.contains("close")) throw new IllegalStateException("cannot process " + position);
     }
 
     private void note(int partition, long timestamp) {

@@ -8,6 +8,9 @@
     commit MS        commits each message MS later, while the client continues to poll
     fail PARTITION OFFSET  processing this message fails, and the member leaves the group
     retry PARTITION OFFSET  processing this message always fails, and the member seeks back to it
+    at PARTITION OFFSET MS [exit|close]  this message, or with "* *" every message, takes MS milliseconds. The handler then
+                     succeeds, or the process exits, or the consumer is closed
+    await            responds when the consumer has been closed
     work MS          from now on each message takes MS milliseconds
     pause TOPIC      pauses the assigned partitions of a topic
     metadata BYTES   from now on commits carry that much metadata
@@ -35,6 +38,7 @@ manual_partitions: int = 0
 commit_delay: float | None = None
 failing: tuple[int, int] | None = None
 retried: tuple[int, int] | None = None
+special: list[str] = []
 paused: queue.Queue[str] = queue.Queue()
 metadata: str = ""
 
@@ -73,6 +77,13 @@ def poll(topics):
             time.sleep(work)
             consumer.seek(TopicPartition(message.topic(), message.partition(), message.offset()))
             continue
+        action = special
+        if action[:2] in (["*", "*"], [str(message.partition()), str(message.offset())]):
+            time.sleep(int(action[2]) / 1000)
+            if "exit" in action:
+                os._exit(1)
+            if "close" in action:
+                break
         if commit_delay is not None:
             due.append((time.monotonic() + commit_delay, message))
         if journal:
@@ -98,6 +109,10 @@ for line in sys.stdin:
         failing = int(words[0]), int(words[1])
     elif request == "retry":
         retried = int(words[0]), int(words[1])
+    elif request == "at":
+        special = words
+    elif request == "await":
+        poller.join()
     elif request == "work":
         work = int(words[0]) / 1000
     elif request == "pause":

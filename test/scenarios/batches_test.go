@@ -41,6 +41,8 @@ var batches = map[string]batch{
 
 	"fetch-paths": {cluster: fetchPathsCluster, asked: fetchPathsAsked, faultCohort: "fetch paths"},
 
+	"crash-loops": {cluster: crashLoopsCluster, asked: crashLoopsAsked, faultCohort: "crash loops"},
+
 	// These batches have faults whose subject is not a group, so they are also replayed with one sidecar per broker.
 	"outages":  {cluster: outageCluster, ends: outagesEnd},
 	"blackout": {cluster: outageCluster, ends: blackoutEnds},

@@ -39,7 +39,7 @@ func allScenarios() []scenario {
 			hangFaults(), exitFaults(), timeoutFaults(), rebalanceFaults(), rebalanceCosts(), deploymentFaults(),
 			staticMemberFaults(), assignmentFaults(), topicFaults(), throughputFaults(), commitFaults(), offsetFaults(),
 			retentionFaults(), connectFaults(), streamsFaults(), streamsTaskFaults("classic", 0.9),
-			streamsTaskFaults("streams", 1.5), springFaults(), jobFaults(), shareFaults(), twins()),
+			streamsTaskFaults("streams", 1.5), springFaults(), jobFaults(), shareFaults(), twins(), crashLoops()),
 		placed(score.Cluster, sickCoordinator(), brokerOutages()), placed(score.Application, faultsAroundOutage()),
 		placed(score.Cluster, quorumFaults(), flappingFaults(), isolationFaults(), listenerFaults(), replicationFaults(), diskFaults()),
 		placed(score.Cluster, routineOperations()), placed(score.Application, hangingTransactions(), bystanders()),

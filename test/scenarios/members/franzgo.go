@@ -27,6 +27,8 @@ func newFranzGo(m *member, topics []string) (func(context.Context), error) {
 	client, err := kgo.NewClient(options...)
 	return func(ctx context.Context) {
 		defer client.Close()
+		ctx, stop := context.WithCancel(ctx)
+		defer stop()
 		for ctx.Err() == nil {
 			m.mu.Lock()
 			client.PauseFetchTopics(m.paused...)
@@ -36,7 +38,7 @@ func newFranzGo(m *member, topics []string) (func(context.Context), error) {
 				log.Print(err)
 				time.Sleep(time.Second)
 			}
-			fetches.EachRecord(func(r *kgo.Record) { m.handleRecord(ctx, client, r) })
+			fetches.EachRecord(func(r *kgo.Record) { m.handleRecord(ctx, client, r, stop) })
 		}
 	}, err
 }
@@ -55,6 +57,10 @@ func franzGoOptions(key, value string) ([]kgo.Opt, error) {
 	switch key {
 	case "session.timeout.ms":
 		return []kgo.Opt{kgo.SessionTimeout(milliseconds(value))}, nil
+	case "max.poll.interval.ms":
+		return []kgo.Opt{kgo.RebalanceTimeout(milliseconds(value))}, nil
+	case "client.id":
+		return []kgo.Opt{kgo.ClientID(value)}, nil
 	case "fetch.max.wait.ms":
 		return []kgo.Opt{kgo.FetchMaxWait(milliseconds(value))}, nil
 	case "group.instance.id":
@@ -68,11 +74,13 @@ func franzGoOptions(key, value string) ([]kgo.Opt, error) {
 	return nil, fmt.Errorf("unsupported setting %s=%s", key, value)
 }
 
-func (m *member) handleRecord(ctx context.Context, client *kgo.Client, r *kgo.Record) {
+func (m *member) handleRecord(ctx context.Context, client *kgo.Client, r *kgo.Record, stop func()) {
 	_, err := m.handle(int(r.Partition), r.Offset)
 	switch {
 	case errors.Is(err, errRetry):
 		client.SetOffsets(map[string]map[int32]kgo.EpochOffset{r.Topic: {r.Partition: {Epoch: r.LeaderEpoch, Offset: r.Offset}}})
+	case errors.Is(err, errClose):
+		stop()
 	case err != nil:
 		log.Fatal(err)
 	case m.commit != "":

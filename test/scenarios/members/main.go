@@ -3,6 +3,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ type member struct {
 
 	mu       sync.Mutex
 	work     time.Duration
-	special  map[string]string // what the handler does instead of work, by "PARTITION OFFSET"
+	special  map[string]string // what the handler does instead of work, by "PARTITION OFFSET" or everyMessage
 	paused   []string
 	metadata string
 }
@@ -54,6 +55,8 @@ func main() {
 			if consume, err = newConsumer(m, words[1:]); err == nil {
 				running.Go(func() { consume(ctx) })
 			}
+		case "await":
+			running.Wait()
 		case "stop":
 			stop()
 			running.Wait()
@@ -77,7 +80,7 @@ func (m *member) changeHandler(words []string) (err error) {
 	case "work":
 		m.work, err = time.ParseDuration(words[1] + "ms")
 	case "at":
-		m.special[words[1]+" "+words[2]] = words[3]
+		m.special[words[1]+" "+words[2]] = strings.Join(words[3:], " ")
 	case "pause":
 		m.paused = words[1:]
 	case "metadata":
@@ -91,13 +94,17 @@ func (m *member) changeHandler(words []string) (err error) {
 var (
 	errRetry     = errors.New("the message must be retried")
 	errDiscarded = errors.New("the message was discarded")
+	errClose     = errors.New("the consumer must be closed")
 )
+
+const everyMessage = "* *"
 
 // handle processes a message, and returns the offset to commit for it.
 func (m *member) handle(partition int, offset int64) (int64, error) {
 	m.mu.Lock()
-	work, action := m.work, m.special[fmt.Sprint(partition, offset)]
+	work, special := m.work, cmp.Or(m.special[fmt.Sprint(partition, offset)], m.special[everyMessage])
 	m.mu.Unlock()
+	action, ending, _ := strings.Cut(special, " ")
 	switch action {
 	case "":
 	case "fail":
@@ -111,6 +118,12 @@ func (m *member) handle(partition int, offset int64) (int64, error) {
 		work = milliseconds(action)
 	}
 	time.Sleep(work)
+	switch ending {
+	case "exit":
+		log.Fatalf("cannot process offset %d of partition %d", offset, partition)
+	case "close":
+		return 0, errClose
+	}
 	if m.commit == "same" {
 		return offset, nil
 	}

@@ -66,7 +66,7 @@ func (d *diagnosis) partsOf(f *Finding) (all shortanswer.Parts) {
 	all = slices.Concat(all, placeParts(f, why), why)
 	next, add := f.next, all.Add
 	if next == "" && f.Severity != Info {
-		next = "Search the application's log for errors since the problem began."
+		next = d.unlessLogIsSupplied("Search the application's log for errors since the problem began.")
 	}
 	if f.isReplay() { // running its command afterward would start another replay
 		add = all.AddMomentary

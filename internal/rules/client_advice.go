@@ -18,7 +18,7 @@ const (
 	checkClientVersion = "If the broker disconnects each fetch, check for a client or a pinned version before 2.1, which Kafka 4.0 rejects."
 	fixRetriedError    = "Fix the error that it retries. If none is logged, the error handler may log it only at DEBUG."
 	restartConsumer    = "Fix that error, and then restart the consumer. Its process may still be running."
-	findConsumersEnd   = "Search the application's log for the error that ended the consumer, and then restart the application."
+	findConsumersEnd   = "Fix the error that ended the consumer, which the application should have logged, and then restart it."
 	takeAnotherDump    = "Take another thread dump. If the thread is in the same call, find out what it waits for."
 	limitBlockedCall   = "Find out what that call waits for, and give it a timeout."
 	resolveDeadlock    = "Keep the dump, and restart the process, because a deadlock does not end by itself. Then make those threads " +
@@ -26,6 +26,17 @@ const (
 	checkNextMessages = "Before you skip a message, check that the next ones can be decoded. If not, check the latest consumer and " +
 		"producer releases, and the systems that the consumer calls."
 )
+
+// checkApplicationChanges is the step that remains after a log has been searched.
+const checkApplicationChanges = "Check what changed in the application, or in a system that it calls, when the problem began."
+
+// unlessLogIsSupplied returns a step that searches the application's log, or another if kraftside has searched it.
+func (d *diagnosis) unlessLogIsSupplied(search string) string {
+	if supplied := d.clientFacts(); supplied != nil && supplied.HasLog {
+		return checkApplicationChanges
+	}
+	return search
+}
 
 // adviseOnClientError returns "" if the remedy depends on more than the event. library may be 0.
 func adviseOnClientError(e *clientfacts.Event, library clients.Set) string {

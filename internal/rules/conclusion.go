@@ -174,7 +174,10 @@ func (q *inquiry) firstStep(named []judgment) string {
 	if mayBeBlocked {
 		return q.fill("Take a thread dump of {members}, and pass it with --client-log.")
 	}
-	return q.steps(named[max(0, slices.IndexFunc(named, hasCheck)):])[0]
+	if first := slices.IndexFunc(named, hasCheck); first >= 0 {
+		return q.steps(named[first:])[0]
+	}
+	return checkApplicationChanges
 }
 
 func (q *inquiry) steps(named []judgment) []string {

@@ -116,7 +116,7 @@ var applicationHypotheses = []hypothesis{{
 	// In most of a classic group's rebalances, the members, their subscriptions and the topics stayed the same.
 	Name: "membersRejoin", Title: "members that request rebalances", Symptoms: symptoms{rebalancing}, Place: inApplication,
 	Only: membersRejoin, Event: membersRejoin, Logs: "the error that precedes each join",
-	Fix: "Search the application's log for the error that precedes each join. With sarama, a handler that returns ends the session.",
+	Fix: "Fix the error that the application logs before each join. With sarama, a handler that returns ends the session.",
 }, {
 	// Members keep leaving, and the broker's log shows that they left normally.
 	Name: "membersRestart", Title: "a crash loop or repeated restarts", Symptoms: symptoms{rebalancing, stalled}, Place: inApplication,
@@ -175,7 +175,7 @@ var applicationHypotheses = []hypothesis{{
 	// outlasts a restart. Its fix diverts messages, so all support needs advancingBeside.
 	Name: "badRecord", Title: "a poison pill", Symptoms: stopping, Place: inApplication, Frequency: common,
 	Only: hasPartitions, Scope: stopsAtMessage, Event: othersBlockedThere, Logs: "errors at or just after {offsets}",
-	Fix:      "Find the error for that offset in the application's log. Use a dead letter topic only if the message itself is at fault.",
+	Fix:      "Fix the error that the application logs for that offset. Use a dead letter topic only if the message itself is at fault.",
 	Reported: badRecordReported,
 }, {
 	Name: "application", Title: "a blocked or failing handler", Symptoms: disrupting, Place: inApplication, Frequency: common,

@@ -55,7 +55,7 @@ func (d *diagnosis) checkMessagesUnfinished() {
 		Evidence: "Its commit metadata, in the format of Confluent's Parallel Consumer, marks " + humanize.Count(finished, "later message") +
 			" as processed.",
 		Detail: "They still count as lag.",
-		Remedy: "Search the application's log for that offset. Make the handler succeed for the message, or give up on it after some " +
+		Remedy: "The application's log should name that offset. Make the handler succeed for the message, or give up on it after some " +
 			"attempts. Do not reset the group's offsets, which discards the metadata and repeats the later messages.",
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/internal/evidence/applog"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // addClientLog adds the most telling quote and thread to the answer.
@@ -19,6 +20,8 @@ func (e *Explanation) addClientLog(clock humanize.Clock) {
 		return
 	}
 	switch a.LogNotes = log.Notes; {
+	case log.Lead != nil:
+		a.Log, a.Quote = introducePattern(clock, log), patternLines(log.Lead)
 	case len(log.Quotes) > 0:
 		a.Log, a.Quote = describeQuote(clock, &log.Quotes[0], log), log.Quotes[0].Lines
 	case !log.HasLog:
@@ -50,8 +53,10 @@ func describeOlder(clock humanize.Clock, log *applog.Report) string {
 var logConcerns = map[applog.Concern]string{
 	applog.RepeatedWarnings: "log has repeated warnings",
 	applog.RepeatedDrops:    "log reports dropped or skipped messages",
+	applog.NewFailures:      "log has begun to report failures",
 	applog.SomeErrors:       "log has errors",
 	applog.OngoingErrors:    "log ends with errors",
+	applog.RecentErrors:     "log ends with errors that began recently",
 	applog.EndedConsumer:    "log has an error that ended a consumer",
 	applog.Deadlock:         "thread dump has a deadlock",
 }
@@ -72,9 +77,17 @@ func (e *Explanation) qualifyByLog() {
 	if concern == "" {
 		return
 	}
-	if a.State == "ok" {
-		a.State, a.What = "info", "The brokers show no problem in "+humanize.Name(e.Group)+", but its "+concern+"."
-	} else {
+	// The headline would otherwise begin by saying that no problem was found.
+	isDiagnosed := e.Now != nil && e.Diagnosis != nil && len(e.Now.NotCurrent) == 0
+	isPartlyChecked := a.State == "unknown" && isDiagnosed && len(e.Diagnosis.Unchecked) > 0
+	switch name := humanize.Name(e.Group); {
+	case a.State == "ok":
+		a.State, a.What = "info", "The brokers show no problem in "+name+", but its "+concern+"."
+	case a.State == "idle" && e.ClientLog.Concern >= applog.OngoingErrors:
+		a.What = name + " shows no recent progress, and its " + concern + "."
+	case isPartlyChecked:
+		a.What = name + " could not be fully checked, and its " + concern + "."
+	default:
 		a.What += " The application's " + concern + "."
 	}
 	if a.Kind != "" || a.State == "deleted" { // neither reads as healthy
@@ -96,19 +109,27 @@ func adviseOnConcern(c applog.Concern) string {
 	return "Check whether those entries concern messages. The brokers cannot tell a dropped message from a processed one."
 }
 
-func describeQuote(clock humanize.Clock, q *applog.Quote, log *applog.Report) string {
-	text := "Once"
-	if q.Count > 1 {
-		text = humanize.Count(q.Count, "time")
+// describeOccurrences returns words such as "3 times since 02:59:14". since is 0 if the entries have no timestamps.
+func describeOccurrences(clock humanize.Clock, count int64, since, last api.Time, hasStopped bool) string {
+	text := "once"
+	if count > 1 {
+		text = humanize.Count(count, "time")
 	}
 	switch {
-	case q.Since == 0:
-	case q.Count == 1:
-		text += ", at " + clock.Second(int64(q.Since))
-	case q.HasStopped:
-		text += " from " + clock.Second(int64(q.Since)) + " to " + clock.Second(int64(q.Last))
-	default:
-		text += " since " + clock.Second(int64(q.Since))
+	case since == 0:
+		return text
+	case count == 1:
+		return text + ", at " + clock.Second(int64(since))
+	case hasStopped:
+		return text + " from " + clock.Second(int64(since)) + " to " + clock.Second(int64(last))
+	}
+	return text + " since " + clock.Second(int64(since))
+}
+
+func describeQuote(clock humanize.Clock, q *applog.Quote, log *applog.Report) string {
+	text := describeOccurrences(clock, q.Count, q.Since, q.Last, q.HasStopped)
+	if q.Count == 1 {
+		text = "O" + text[1:]
 	}
 	if log.HasSeveralSources {
 		text += ", in " + q.Source
@@ -126,6 +147,91 @@ func describeQuote(clock humanize.Clock, q *applog.Quote, log *applog.Report) st
 		text += ". It may be unrelated"
 	}
 	return text + map[bool]string{true: ".", false: ":"}[len(q.Lines) == 0]
+}
+
+// describePattern returns a sentence without its final punctuation.
+func describePattern(clock humanize.Clock, p *applog.Pattern, log *applog.Report) string {
+	often := describeOccurrences(clock, p.Count, p.Since, p.Last, p.HasStopped)
+	if log.HasSeveralSources && p.Sources > 1 {
+		often += ", in " + humanize.Count(p.Sources, "log")
+	} else if log.HasSeveralSources {
+		often += ", in " + p.Source
+	}
+	switch p.Kind {
+	case applog.NewStatus:
+		return "A new status code, " + often
+	case applog.Jumped:
+		return "A number is over " + humanize.Count(p.Factor, "time") + " its earlier maximum, " + often
+	case applog.Stopped:
+		return "A regular line stopped, after " + often
+	case applog.Start:
+		return "The log's first line recurs, which suggests restarts, " + often
+	case applog.BeforeStart:
+		return "The application's last line before a new attempt, " + often
+	case applog.LastLine:
+		return "The application's last line" + strings.TrimPrefix(often, "once")
+	case applog.PerAttempt:
+		return "A line about as frequent as new members, " + often
+	}
+	return "A new line, " + often
+}
+
+// introducePattern returns the text before the line that the default answer quotes.
+func introducePattern(clock humanize.Clock, log *applog.Report) string {
+	text := describePattern(clock, log.Lead, log)
+	if !log.HasText {
+		return text + ". --client-log-quotes would show it."
+	}
+	onlyCoincides := slices.Contains([]applog.PatternKind{applog.NewLine, applog.NewStatus, applog.Jumped}, log.Lead.Kind)
+	if log.HasProblem && onlyCoincides {
+		text += ". It may be unrelated"
+	}
+	return text + ":"
+}
+
+func patternLines(p *applog.Pattern) []string {
+	if p.Line == "" {
+		return nil
+	}
+	return []string{p.Line}
+}
+
+// logPatterns prints the most telling patterns that no quote shows, and what they were compared with, in at most 7 lines.
+func (e *Explanation) logPatterns(p *parts) {
+	const maxShown = 3
+	log, clock := e.ClientLog, p.t.Clock
+	if log == nil || !log.HasLog {
+		return
+	}
+	label, shown := "Lines", 0
+	for i := range log.Patterns {
+		pattern := &log.Patterns[i]
+		if pattern.IsQuoted || shown == maxShown {
+			continue
+		}
+		p.add(label, describePattern(clock, pattern, log)+map[bool]string{true: ":", false: "."}[log.HasText])
+		p.quote(pattern.Line)
+		label = ""
+		shown++
+	}
+	p.add(label, describeBaseline(clock, log, shown == 0))
+}
+
+func describeBaseline(clock humanize.Clock, log *applog.Report, isAlone bool) string {
+	if log.Baseline == nil && log.HasProblem {
+		return "No line can be called new, because too few are dated before the problem."
+	}
+	if log.Baseline == nil {
+		return ""
+	}
+	period := "the log from " + clock.Second(int64(log.Baseline.From)) + " to " + clock.Second(int64(log.Baseline.Until))
+	switch {
+	case log.HasTooManyTemplates:
+		return "Compared with " + period + ". Its lines vary too much to compare them all."
+	case isAlone:
+		return "Nothing else stands out against " + period + "."
+	}
+	return "Compared with " + period + "."
 }
 
 func describeThread(t *applog.Thread, namesSource bool) string {
@@ -212,6 +318,7 @@ func (e *Explanation) clientLog(t *display.Text) {
 	default:
 		p.add("Log", describeNoErrors(log))
 	}
+	e.logPatterns(&p)
 	for i := range log.Threads {
 		p.add("Stack", describeThread(&log.Threads[i], log.HasSeveralSources))
 	}

@@ -26,6 +26,9 @@ func (e *Explanation) addWorkload() {
 	if cause == nil || log == nil || !log.IsOnlyOfPods {
 		return
 	}
+	if log.Lead != nil {
+		return
+	}
 	if len(log.Quotes) == 0 { // a silent log is no news
 		e.Answer.Log = ""
 	} else if q := &log.Quotes[0]; q.IsCrash {

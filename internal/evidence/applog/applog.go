@@ -1,8 +1,9 @@
 // Package applog reads a consumer application's logs and thread dumps, in one pass and with bounded memory. It yields typed facts
 // for a sidecar's diagnosis, and quotes that stay on the user's machine. docs/client-log.md describes what it recognizes.
 //
-// A file holds streams, one per process. A stream's lines are folded into entries, and similar entries into clusters. Times are
-// kept as they are written until all input is read, because the zone is only known then. They are Unix milliseconds.
+// A file holds streams, one per process. A stream's lines are folded into entries, and similar errors into clusters. Every entry
+// also counts toward its template. Times are kept as they are written until all input is read, because the zone is only known then. They
+// are Unix milliseconds.
 package applog
 
 import (
@@ -29,6 +30,7 @@ type Logs struct {
 	files   []*file
 	streams []*stream
 	clusterSet
+	templateSet
 	threadCount int
 	// consumerThreads holds the names of the threads that have logged as a consumer of the group.
 	consumerThreads []string
@@ -38,6 +40,7 @@ type Logs struct {
 	unwrapper             unwrap.Reader
 	parser, nested        logline.Parser
 	folded, lower, fields []byte
+	shape                 shape
 }
 
 // file is one input.
@@ -65,7 +68,7 @@ var indexOnce sync.Once
 // New returns an empty collection.
 func New(s *Subject) *Logs {
 	indexOnce.Do(indexPhrases)
-	return &Logs{Subject: s}
+	return &Logs{Subject: s, parser: logline.Parser{KeepsFields: true}}
 }
 
 // Read adds a text, which may be the export of a log service. savedAt is when it was last written, or the zero time if that is not known. After an error, the part that was read
@@ -114,7 +117,7 @@ func (l *Logs) streamOf(f *file, source []byte) *stream {
 	}
 	if s == nil {
 		s = &stream{Logs: l, file: f, source: string(source)}
-		s.mentionsGroup, s.joined = f.isOfConsumer, slices.Clone(f.members)
+		s.mentionsGroup, s.joined = f.isOfConsumer || l.namesInstance(source), slices.Clone(f.members)
 		f.streams[s.source], l.streams = s, append(l.streams, s)
 	}
 	f.latest = s

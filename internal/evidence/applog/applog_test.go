@@ -333,6 +333,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Add("\"a\" #1\n\tat a.B.c(B.java:1)\n\t- waiting to lock <0x1>\nFound one Java-level deadlock:\n\"a\":\n  which is held by \"a\"\nFound 1 deadlock.")
 	f.Add(started + every(now.Add(-30*time.Second), now, "ERROR orders-1@90 password=x"))
+	f.Add(once(earlier, "INFO took 5ms, status 200") + every(now.Add(-30*time.Second), now, `INFO took 1m3s, status 401 "a b"`))
 	f.Fuzz(func(t *testing.T, text string) {
 		got := report(t, text)
 		alone := read(t, NewSubjectAlone("", now), text).Finish(nil).ReportAlone(0, utc, true)
@@ -340,6 +341,9 @@ func FuzzRead(f *testing.F) {
 		lines := append(got.Notes, alone.Notes...)
 		for _, q := range got.Quotes {
 			lines = append(append(lines, q.Source), q.Lines...)
+		}
+		for _, p := range append(got.Patterns, alone.Patterns...) {
+			lines = append(lines, p.Source, p.Line)
 		}
 		for _, thread := range got.Threads {
 			lines = append(append(lines, thread.Name, thread.Frame, thread.Callee), thread.Deadlock...)

@@ -40,6 +40,17 @@ func (b *bursts) add(at int64) {
 	b.n = len(slices.Delete(b.list[:b.n], closest, closest+1))
 }
 
+// addOften is like add, but is faster for frequent occurrences, because it ignores pauses of less than a second.
+func (b *bursts) addOften(at int64) {
+	latest := &b.list[max(0, b.n-1)]
+	if b.n == 0 || at < latest.first || at-latest.last >= second {
+		b.add(at)
+		return
+	}
+	latest.last = max(latest.last, at)
+	latest.count++
+}
+
 func (b *bursts) pauseBefore(i int) int64 { return b.list[i].first - b.list[i-1].last }
 
 func (b *bursts) last() int64 { return b.list[max(0, b.n-1)].last }
@@ -85,4 +96,17 @@ func (b *bursts) run() run {
 		r.first, r.count, r.pause = b.list[i-1].first, r.count+b.list[i-1].count, max(r.pause, 2*gap)
 	}
 	return r
+}
+
+// merge adds other occurrences.
+func (b *bursts) merge(other *bursts) {
+	for _, one := range other.list[:other.n] {
+		b.add(one.first)
+		if one.count == 1 {
+			continue
+		}
+		b.add(one.last)
+		i := slices.IndexFunc(b.list[:b.n], func(into burst) bool { return one.last <= into.last })
+		b.list[i].count += one.count - 2
+	}
 }

@@ -41,6 +41,8 @@ type cluster struct {
 	// first and root are from the entry that began the latest burst after a pause.
 	first, root string
 	bursts      bursts
+	// template is the hash of the latest entry's template.
+	template uint64
 	// firstEntry and lastEntry are the numbers of those entries in their stream, and lastUse orders all clusters by their latest entry.
 	firstEntry, lastEntry, lastUse int64
 }
@@ -50,6 +52,8 @@ type clusterSet struct {
 	clusters map[clusterKey][]*cluster
 	size     int
 	uses     int64
+	// hasEvicted is set once a cluster has been dropped, so that any may be older than it seems.
+	hasEvicted bool
 }
 
 // These limit the number of clusters, in all and for one key.
@@ -80,6 +84,7 @@ func (s *stream) add(key clusterKey, e *entry) {
 		}
 	}
 	s.uses++
+	c.template = e.template
 	c.level, c.lastEntry, c.lastUse = max(c.level, e.level), s.entries, s.uses
 	c.isFailure = c.isFailure || e.isFailure() || e.reportsLoss()
 	c.isDropAtInfo = c.isDropAtInfo || e.marks&dropsAtInfo != 0
@@ -137,6 +142,7 @@ func (set *clusterSet) evict(c *cluster) {
 		delete(set.clusters, c.clusterKey)
 	}
 	set.size--
+	set.hasEvicted = true
 }
 
 // words holds hashes of the first words of a message. A word with a digit is probably a value, and is left out.

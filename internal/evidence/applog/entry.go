@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"unicode"
 
 	"github.com/kraftside/kraftside/internal/evidence/logline"
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
@@ -35,6 +36,10 @@ type entry struct {
 	// message is the first line without the layout's fields. telling is the line with the position or else the best phrase, and root
 	// is the innermost exception. Each is cut at maxKept.
 	message, telling, root []byte
+	// line is like message, but is set for a routine entry too, and has the fields of an object. header is what precedes it.
+	line, header []byte
+	// template is the hash of the entry's template, once the entry has ended.
+	template uint64
 }
 
 const maxKept = 1 << 10
@@ -42,7 +47,10 @@ const maxKept = 1 << 10
 func keep(dst, text []byte) []byte { return append(dst[:0], text[:min(len(text), maxKept)]...) }
 
 func (e *entry) reset(level logline.Level) {
-	*e = entry{isOpen: true, level: level, position: position{offset: -1}, message: e.message[:0], telling: e.telling[:0], root: e.root[:0]}
+	*e = entry{
+		isOpen: true, level: level, position: position{offset: -1},
+		message: e.message[:0], telling: e.telling[:0], root: e.root[:0], line: e.line[:0], header: e.header[:0],
+	}
 }
 
 // take adds a phrase's meaning, and reports whether it is the best so far.
@@ -227,6 +235,9 @@ func fieldLength(b []byte) int {
 			return n
 		}
 	}
+	if n := spanLength(b); n > 0 {
+		return n
+	}
 	word, rest, _ := bytes.Cut(b, []byte(" "))
 	rest = bytes.TrimLeft(rest, " ")
 	endsHeader := bytes.HasPrefix(rest, []byte("- ")) || bytes.HasPrefix(rest, []byte("--")) || bytes.HasPrefix(rest, []byte(": "))
@@ -236,10 +247,24 @@ func fieldLength(b []byte) int {
 	return 0
 }
 
-// isLoggerName reports whether b is a dotted name, which may be followed by a line number.
+// spanLength returns the length of a span of Rust's tracing, such as request{id=7}:, or 0. Another span or a module's path follows it.
+func spanLength(b []byte) int {
+	name := len(exceptionClass(b))
+	if name == 0 || name == len(b) || b[name] != '{' {
+		return 0
+	}
+	end := bytes.Index(b, []byte("}:"))
+	if end < 0 || !bytes.Contains(b[end:], []byte("::")) {
+		return 0
+	}
+	return end + len("}:")
+}
+
+// isLoggerName reports whether b is a dotted name, which may be followed by a line number, or a Rust module's path.
 func isLoggerName(b []byte) bool {
 	isOther := func(r rune) bool { return r > 0x7f || folded[r] == 0 && r != '.' && r != '$' && r != '_' && r != ':' }
-	return bytes.Contains(b, []byte(".")) && !isDigit(b[0]) && !bytes.ContainsFunc(b, isOther)
+	isQualified := bytes.Contains(b, []byte(".")) || bytes.Contains(b, []byte("::")) && !bytes.ContainsFunc(b, unicode.IsUpper)
+	return isQualified && !isDigit(b[0]) && !bytes.ContainsFunc(b, isOther)
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }

@@ -45,6 +45,9 @@ func analyze(t *testing.T, content []byte) (facts.Facts, *Report) {
 	for i := range report.Quotes {
 		report.Quotes[i].Source = ""
 	}
+	for i := range report.Patterns {
+		report.Patterns[i].Source = ""
+	}
 	return result.Facts, report
 }
 

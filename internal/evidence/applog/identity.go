@@ -26,8 +26,10 @@ const (
 type identity struct {
 	// lastOwn is the number of the latest entry that a consumer of the group has certainly written, or 0.
 	lastOwn int64
-	// mentionsGroup is set if the group's ID occurs in any sense, or a partition with its committed offset.
+	// mentionsGroup is set if the group's ID occurs in any sense, an instance ID, or an error with a committed offset.
 	mentionsGroup bool
+	// progress holds the stopped partitions whose committed offset the stream has named.
+	progress map[partition]progress
 	// runsTasks is set for a Kafka Connect worker.
 	runsTasks bool
 	// others holds the first other groups, and otherClient the first client that is no member.
@@ -53,7 +55,9 @@ func (i *identity) isForeign() bool {
 	return i.lastOwn == 0 && (len(i.others) > 0 || i.otherClient != "" && !i.mentionsGroup)
 }
 
-func (i *identity) isIdentified() bool { return i.lastOwn > 0 || i.mentionsGroup && len(i.others) == 0 }
+func (i *identity) isIdentified() bool {
+	return i.lastOwn > 0 || (i.mentionsGroup || i.endsAtStop()) && len(i.others) == 0
+}
 
 // currentMembers returns the current members that the stream may be, or nil if that is not known.
 func (s *stream) currentMembers() []*member {

@@ -10,12 +10,11 @@ type position struct {
 	offset    int64
 }
 
-// findPosition recognizes orders-0@64, orders/0/64 and orders [0], and the values after the words topic, partition and offset.
-func (s *stream) findPosition(line []byte) position {
-	if s.isAlone {
-		return s.anyPosition(line)
-	}
-	none, found := position{offset: -1}, position{partition: -1, offset: -1}
+// statedPosition recognizes orders-0@64, orders/0/64 and orders [0], and the values after the words topic, partition and offset. The
+// parts that the line lacks are empty or -1. It requires the folded line.
+func (s *stream) statedPosition(line []byte) position {
+	none := position{partition: -1, offset: -1}
+	found := none
 	for i := 0; i < len(s.topics) && found.topic == ""; i++ {
 		found = positionIn(line, s.topics[i])
 	}
@@ -26,6 +25,15 @@ func (s *stream) findPosition(line []byte) position {
 		}
 		s.addNumbers(&found, line)
 	}
+	return found
+}
+
+// findPosition returns the position that a line states, if the group may be waiting there.
+func (s *stream) findPosition(line []byte) position {
+	if s.isAlone {
+		return s.anyPosition(line)
+	}
+	none, found := position{offset: -1}, s.statedPosition(line)
 	// Parsers report offsets too.
 	if found.topic == "" && found.partition < 0 && !bytes.Contains(s.folded, []byte("message")) && !bytes.Contains(s.folded, []byte("record")) {
 		return none
@@ -95,7 +103,7 @@ func positionIn(line []byte, topic string) position {
 		switch {
 		case hasNumber && number < 1<<31 && !continuesName(afterNumber):
 			found = position{topic, int32(number), -1}
-			if offset, _, ok := cutNumber(afterNumber, "@", "/", ":", "]@", "] @", "]] @"); ok {
+			if offset, _, ok := cutNumber(afterNumber, "@", "/", ":", "]@", "] @", "]] @", "]:"); ok {
 				found.offset = offset
 			}
 			return found

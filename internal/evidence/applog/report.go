@@ -22,6 +22,15 @@ type Report struct {
 	// Quotes holds the entries that may be about the problem, or any errors and warnings if there is none. The most telling is first.
 	Quotes  []Quote  `json:"quotes"`
 	Threads []Thread `json:"threads"`
+	// Patterns holds what has changed among the lines of any level, and what repeats with each attempt. The most telling is first.
+	Patterns []Pattern `json:"patterns"`
+	// Baseline is the period with which the later lines were compared. It is absent if the log has no timestamps, or does not reach back
+	// far enough. No pattern is then new, changed or stopped.
+	Baseline *Period `json:"baseline,omitempty"`
+	// HasTooManyTemplates is set if rare lines were forgotten to bound the memory, so that a pattern may have been missed.
+	HasTooManyTemplates bool `json:"tooManyTemplates,omitempty"`
+	// Lead is the pattern that says more than the first quote, or nil.
+	Lead *Pattern `json:"-"`
 	// HasText is false if quotes are disabled.
 	HasText bool `json:"-"`
 	// Notes says, in sentences, what the files do not cover.
@@ -95,6 +104,7 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 		Library: r.library, PollRecords: r.Facts.PollRecords, PollIntervalMs: r.Facts.PollIntervalMs, Quotes: []Quote{}, Threads: []Thread{},
 		HasText: withText, HasProblem: r.logs.hasProblem,
 	}
+	var quoted []uint64 // the hashes of the quotes' templates
 	order := slices.Clone(used)
 	for i := range r.observations {
 		order = append(order, i+1)
@@ -117,11 +127,13 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 			}
 			report.addThread(o.thread, withText)
 		case o.cluster != nil && (isUsed || o.score >= 0):
-			report.addQuote(o, isUsed, withText)
+			if report.addQuote(o, isUsed, withText) {
+				quoted = append(quoted, o.cluster.template)
+			}
 			if !report.HasProblem {
 				report.Concern = max(report.Concern, o.concern())
 			}
-		case o.cluster != nil && report.Older == nil && o.isChronic() && o.concern() == OngoingErrors:
+		case o.cluster != nil && report.Older == nil && o.isChronic() && (o.concern() == OngoingErrors || o.concern() == RecentErrors):
 			report.Older = new(o.quote(withText))
 		}
 	}
@@ -129,6 +141,7 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 	if q := report.Quotes; len(q) > 1 && q[0].Kind == facts.Seek && q[1].Kind.IsFromApplication() {
 		q[0], q[1] = q[1], q[0]
 	}
+	r.addPatterns(report, quoted)
 	n := notes{Result: r, clock: clock, withText: withText}
 	if f := d.Problem(); f != nil && f.Differential != nil {
 		n.namesCause = f.ClientEvent != 0 && f.Differential.Cause != nil
@@ -190,9 +203,10 @@ func (o *observation) quote(withText bool) Quote {
 	return q
 }
 
-func (report *Report) addQuote(o *observation, isUsed, withText bool) {
+// addQuote reports whether the report now has the observation's quote, or a similar one.
+func (report *Report) addQuote(o *observation, isUsed, withText bool) bool {
 	if len(report.Quotes) == maxQuotes {
-		return
+		return false
 	}
 	q := o.quote(withText)
 	q.IsLinked = isUsed || o.Topic != "" && !o.stream.isAlone
@@ -204,6 +218,7 @@ func (report *Report) addQuote(o *observation, isUsed, withText bool) {
 	} else if first := &report.Quotes[similar]; withText && slices.Equal(first.Lines, q.Lines) && !first.isIn(q.Source) {
 		first.AlsoIn = append(first.AlsoIn, q.Source)
 	}
+	return true
 }
 
 func resembles(a, b []string) bool {

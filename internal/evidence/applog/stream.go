@@ -19,6 +19,7 @@ type stream struct {
 	identity
 	consumerJoins
 	dump
+	sequence
 
 	entry entry
 	// entries counts the entries so far. lastJoin and lastResume are the numbers of the latest such entries.
@@ -41,9 +42,14 @@ func (s *stream) take(l *logline.Line) {
 	case len(l.Body) == 0:
 	case s.takeDumpLine(l):
 	case s.entry.isOpen && s.continues(l):
+		if !startsWith(l.Body, "\tat ") {
+			s.findMentions(l.Body)
+		}
 	default:
 		s.endEntry()
 		s.beginEntry(l)
+		s.keepLine(l)
+		s.findMentions(l.Body)
 	}
 }
 
@@ -139,6 +145,7 @@ func (s *stream) endEntry() {
 	if e.isOpen = false; e.owner == ofOtherGroup {
 		return
 	}
+	s.addToTemplate()
 	s.library = cmp.Or(e.library, s.library)
 	if e.marks&listsSettings != 0 && e.owner == ofGroup {
 		s.settings = e.settings

@@ -33,7 +33,12 @@ type Subject struct {
 	affected map[partition]bool
 	// stoppedAt holds the affected partitions by their committed offset.
 	stoppedAt map[int64][]partition
-	members   map[string]*member // by ID, including former members
+	// fewStops holds those offsets as text, unless there are many.
+	fewStops [][]byte
+	members  map[string]*member // by ID, including former members
+	// memberIDs finds the members by the ends of their IDs. It is nil if there are none. instanceIDs holds only the distinctive ones.
+	memberIDs   *index[*member]
+	instanceIDs map[string]bool
 	// byClientID omits the default client IDs, which all applications share.
 	byClientID map[string][]*member
 	// hasMembers is set if the group has members now, and hasDefaultClientID if any member has had its library's default.
@@ -43,6 +48,8 @@ type Subject struct {
 	// joins holds the time at which each generation or epoch began.
 	joins         map[int64]int64
 	lastRebalance int64
+	// arrivals holds the time of each member's first rebalance.
+	arrivals []int64
 }
 
 type partition struct {
@@ -70,20 +77,25 @@ func NewSubject(group string, g *api.Group, rebalances []api.Rebalance, now time
 	s := &Subject{
 		group: group, now: now.UnixMilli(), until: now.UnixMilli(), waiting: make(map[partition]offsets), affected: make(map[partition]bool),
 		members: make(map[string]*member), byClientID: make(map[string][]*member), joins: make(map[int64]int64),
-		stoppedAt: make(map[int64][]partition),
+		stoppedAt: make(map[int64][]partition), instanceIDs: make(map[string]bool),
 	}
 	g = cmp.Or(g, new(api.Group))
 	s.topics, s.hasMembers = slices.Clone(g.SubscribedTopics), len(g.Members) > 0
 	for i := range g.Members {
 		m := &g.Members[i]
-		s.add(&member{m.MemberID, m.ClientID, m.ClientHost, true})
+		s.add(&member{m.MemberID, m.ClientID, m.ClientHost, true}, m.InstanceID)
 	}
+	hasArrived := make(map[string]bool)
 	for _, r := range slices.Backward(rebalances) {
 		if s.lastRebalance = int64(r.StartedAt); r.Polled == nil {
 			s.joins[int64(r.Epoch)] = int64(r.StartedAt)
 		}
 		for _, m := range r.Members {
-			s.add(&member{m.MemberID, m.ClientID, m.ClientHost, false})
+			s.add(&member{m.MemberID, m.ClientID, m.ClientHost, false}, m.InstanceID)
+			if !hasArrived[m.MemberID] {
+				hasArrived[m.MemberID] = true
+				s.arrivals = append(s.arrivals, int64(r.StartedAt))
+			}
 		}
 	}
 	for _, p := range cmp.Or(g.Lag, new(api.GroupLag)).Partitions {
@@ -101,13 +113,15 @@ func NewSubject(group string, g *api.Group, rebalances []api.Rebalance, now time
 	}
 	slices.SortFunc(s.topics, func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
 	s.topics = slices.Compact(s.topics)
+	s.indexStops()
 	return s
 }
 
-func (s *Subject) add(m *member) {
+func (s *Subject) add(m *member, instanceID *string) {
 	if s.members[m.id] != nil {
 		return
 	}
+	s.indexMember(m, instanceID)
 	if s.members[m.id] = m; clients.IsDefaultClientID(m.clientID) {
 		s.hasDefaultClientID = true
 	} else if m.clientID != "" {
@@ -154,6 +168,7 @@ func (s *Subject) During(onset, end api.Time) {
 	s.onset, s.until, s.knowsOnset, s.needed, s.lastRebalance = int64(onset), int64(end), onset != 0, nil, 0
 	s.hasProblem = onset != 0
 	clear(s.stoppedAt)
+	s.fewStops = nil
 	for p := range s.waiting {
 		s.waiting[p], s.affected[p] = offsets{-1, math.MaxInt64}, true
 	}

@@ -1,6 +1,9 @@
 package applog
 
-import "github.com/kraftside/kraftside/internal/evidence/logline"
+import (
+	"github.com/kraftside/kraftside/internal/evidence/logline"
+	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+)
 
 // This file selects the entries of a group in which the brokers show no problem. A consumer that drops what it cannot process commits
 // like a healthy one, so any error or warning is worth quoting, whenever it began.
@@ -15,10 +18,14 @@ const (
 	RepeatedWarnings
 	// RepeatedDrops is an entry at INFO about a dropped or skipped message that has recurred. The application may do that by design.
 	RepeatedDrops
+	// NewFailures is a line below the warning level that reports a failure, has begun recently, and recurs up to the end of the log.
+	NewFailures
 	// SomeErrors is an error that has recurred and ended, or a single error near the end of the log.
 	SomeErrors
 	// OngoingErrors is an error that still recurs near the end of the log, or a crash there.
 	OngoingErrors
+	// RecentErrors is such an error that the log did not have until recently.
+	RecentErrors
 	// EndedConsumer is an error that has ended a consumer of the group, which has not joined since.
 	EndedConsumer
 	// Deadlock is a deadlock that holds up a thread which may be the consumer's.
@@ -32,6 +39,15 @@ func (o *observation) isNearEnd() bool {
 		return o.Repeats || s.entries-o.cluster.lastEntry <= undatedTail
 	}
 	return min(s.covered().last, s.until)-o.Last <= restartPause
+}
+
+// beganRecently reports whether the log has run for a while without the entries, and has had them repeatedly for the last hour or less.
+func (o *observation) beganRecently() bool {
+	s, c := o.stream, o.cluster
+	all := burst{span{s.actual(c.bursts.list[0].first, c.form), o.Last}, c.bursts.total()}
+	wasAbsent := all.first-s.covered().first >= max(shortestBaseline, 2*all.pace()) && !s.hasEvicted
+	isRecent := min(s.covered().last, s.until)-all.first <= recently
+	return o.Since != 0 && all.count >= minRepeats && wasAbsent && isRecent
 }
 
 // isErrorOrWarning reports whether the entries are more than a client's routine account of its work.
@@ -48,6 +64,8 @@ func (o *observation) concern() Concern {
 	case c.level == logline.Info:
 	case o.SparesProcess && o.IsFinal && !o.IsAnonymous:
 		return EndedConsumer
+	case c.isFailure && o.lastsToEnd && o.beganRecently():
+		return RecentErrors
 	case c.isFailure && o.isNearEnd() && (recurs || o.IsCrash):
 		return OngoingErrors
 	case c.isFailure && (recurs || o.isNearEnd()):
@@ -71,6 +89,9 @@ func (o *observation) rateWithoutProblem() int {
 	}
 	if o.cluster.root != "" {
 		score = max(score, 1)
+	}
+	if o.Kind == facts.DependencyFailed { // of the lines about one failure, it has the reason
+		score = max(score, 0) + 1
 	}
 	return int(o.concern())*perConcern + max(score, 0)
 }

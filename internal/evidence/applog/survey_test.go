@@ -25,7 +25,7 @@ func TestLogIsSearchedWithoutProblem(t *testing.T) {
 		"drops without a level":    {every(joinedAt, now, "discarding event #"), 361, OngoingErrors},
 		"drops at INFO":            {every(joinedAt, now, "INFO Dropping event #: unknown currency"), 361, RepeatedDrops},
 		"statistics at INFO":       {every(joinedAt, now, "INFO dropped events: 0, messages skipped: 0"), 0, NoConcern},
-		"errors among warnings":    {every(joinedAt, now, "WARN slow query #") + every(onset, now, dropped), 37, OngoingErrors},
+		"errors among warnings":    {every(joinedAt, now, "WARN slow query #") + every(onset, now, dropped), 37, RecentErrors},
 		"errors that have ended":   {every(joinedAt, joinedAt.Add(time.Minute), dropped), 7, SomeErrors},
 		"one recent error":         {once(now, dropped), 1, SomeErrors},
 		"warnings":                 {every(joinedAt, now, "WARN slow query #"), 361, RepeatedWarnings},

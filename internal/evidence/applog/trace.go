@@ -88,6 +88,8 @@ func (s *stream) takeIndented(text []byte) {
 	switch isFrame := e.inTraceback || startsWith(text, "at ", "... ", "/", "--- End of"); {
 	case e.marks&listsSettings != 0:
 		s.takeSetting(text)
+	case !e.isTelling && e.continuations == 0 && !isFrame && isCategory(e.line):
+		e.line = keep(e.line, text)
 	case !e.isTelling:
 	case e.mayCrash: // only an uncaught exception has unwound the whole stack
 		e.isCrash, e.mayCrash = e.isCrash || bytes.HasSuffix(text, []byte("in <module>")) || bytes.Contains(text, []byte("runpy")), false
@@ -103,8 +105,16 @@ func (s *stream) takeIndented(text []byte) {
 		s.takeException(text)
 	case e.continuations == 0: // .NET's console logger prints the message below the category
 		e.message = keep(e.message, text)
+		if isCategory(e.line) {
+			e.line = keep(e.line, text)
+		}
 		s.read(text, text)
 	}
+}
+
+// isCategory reports whether a message is only a logger's name with an event ID, as in Shop.Worker[0].
+func isCategory(message []byte) bool {
+	return bytes.HasSuffix(message, []byte("]")) && bytes.IndexByte(message, ' ') < 0
 }
 
 // takeException reads the line that names an exception. Python prints the innermost one first, and other languages last.

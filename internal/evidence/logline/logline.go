@@ -29,6 +29,8 @@ type Line struct {
 	// IsObject is set if Body is a JSON object. Thrown then holds its error or exception, starting with the class if it has one.
 	IsObject bool
 	Thrown   []byte
+	// Fields holds the short fields of an object that describe the event, each as " KEY=VALUE". It requires Parser.KeepsFields.
+	Fields []byte
 }
 
 // When returns the most complete time of the line.
@@ -52,10 +54,12 @@ type Parser struct {
 
 	// KeepsColors is for a caller that must see control sequences in a message as they are.
 	KeepsColors bool
+	// KeepsFields enables Line.Fields.
+	KeepsFields bool
 
 	line Line
 	// These hold the line without colors, the line in a wrapper, and the unescaped fields of an object.
-	plain, wrapped, message, thrown []byte
+	plain, wrapped, message, thrown, fields []byte
 }
 
 // maxGap is the default of Parser.MaxPrefix. maxFields is the number of words that may separate a level from the time before it.

@@ -15,12 +15,12 @@ func (p *Parser) parseObject(b []byte) bool {
 	}
 	l := &p.line
 	before := *l
-	l.Rest, p.thrown = nil, p.thrown[:0]
+	l.Rest, p.thrown, p.fields = nil, p.thrown[:0], p.fields[:0]
 	if err := jsonparser.ObjectEach(b, p.takeField); err != nil && l.Level == NoLevel {
 		*l = before
 		return false
 	}
-	l.Body, l.IsObject, l.Thrown = b, true, p.thrown
+	l.Body, l.IsObject, l.Thrown, l.Fields = b, true, p.thrown, p.fields
 	return true
 }
 
@@ -41,6 +41,9 @@ func (p *Parser) takeField(key, value []byte, kind jsonparser.ValueType, _ int) 
 		l.Level = cmp.Or(parseJSONLevel(value), l.Level)
 	case "status": // Datadog's level, or an HTTP status
 		l.Level = cmp.Or(l.Level, levelNamed(value))
+		if kind == jsonparser.Number {
+			p.addField(key, value, kind)
+		}
 	case "message", "msg", "log", "@m", "@mt", "event", "formattedmessage", "body", "fields":
 		if kind == jsonparser.Object { // ECS nests the level, and Rust's tracing the message
 			l.Level, value = cmp.Or(l.Level, levelNamed(firstString(value, "level"))), firstString(value, "message")
@@ -52,8 +55,26 @@ func (p *Parser) takeField(key, value []byte, kind jsonparser.ValueType, _ int) 
 		}
 	case "error", "err", "exception", "thrown", "error.type", "error.message", "error.stack_trace", "stack_trace", "stack", "exc_info", "@x":
 		p.addThrown(value, kind)
+	case "logger", "logger_name", "loggername", "log.logger", "name", "caller", "thread", "thread_name", "pid", "hostname", "v", "@version",
+		"level_value": // these describe the writer
+	default:
+		p.addField(key, value, kind)
 	}
 	return nil
+}
+
+// addField omits a long value instead of cutting it, because the rest of a credential may be what identifies it.
+func (p *Parser) addField(key, value []byte, kind jsonparser.ValueType) {
+	const maxField, maxFields = 200, 1 << 10
+	if !p.KeepsFields || len(key)+len(value) > maxField || len(p.fields) > maxFields {
+		return
+	}
+	p.fields = append(append(append(p.fields, ' '), key...), '=')
+	if kind == jsonparser.String {
+		p.fields = append(append(append(p.fields, '"'), value...), '"')
+	} else {
+		p.fields = append(p.fields, value...)
+	}
 }
 
 // addThrown adds a field's text to p.thrown, as a line. An object yields "CLASS: MESSAGE", and the same for its causes.

@@ -1,0 +1,161 @@
+package applog
+
+import (
+	"bytes"
+	"time"
+)
+
+// This file reduces a message to its shape: the words that the program's format string supplies, without the values.
+
+// shape is a message without its values.
+type shape struct {
+	// hash covers all words, and outline only their number and the first punctuation.
+	hash, outline uint64
+	words         words
+	wordCount     int
+	numbers       []number
+}
+
+// number is a value in a message that may be a measurement or a status.
+type number struct {
+	// place is the same for the numbers that fill the same gap between two words.
+	place int
+	// value is in microseconds if isDuration is set.
+	value      int64
+	isDuration bool
+	// from and to are the position in the message.
+	from, to int
+}
+
+// These limit the bytes, the words and the numbers of a message that count. The rest is usually a payload.
+const maxShaped, maxShapeWords, maxNumbers = 512, 24, 6
+
+// These are the classes of the bytes in a token. Any other byte separates tokens.
+const (
+	inWord = 1 << iota
+	// inValue marks a number, an ID, a path or an address.
+	inValue
+)
+
+var tokenBytes = func() (table [256]byte) {
+	for c := range table {
+		switch {
+		case isDigit(byte(c)) || c == '/' || c == '@':
+			table[c] = inValue
+		case isNameByte(byte(c)) || c >= 0x80:
+			table[c] = inWord
+		}
+	}
+	return table
+}()
+
+func mix(hash, value uint64) uint64 {
+	hash = (hash ^ value) * 0x9e3779b97f4a7c15
+	return hash ^ hash>>32
+}
+
+// scan replaces the shape with that of a message.
+func (s *shape) scan(message []byte) {
+	*s = shape{numbers: s.numbers[:0]}
+	b := message[:min(len(message), maxShaped)]
+	var word []byte
+	values := 0 // since that word
+	for at := 0; at < len(b) && s.wordCount < maxShapeWords; {
+		if c := b[at]; tokenBytes[c] == 0 {
+			if c == '"' || c == '\'' {
+				at += quotedValueLength(b, at, word)
+			} else if c != ' ' && s.wordCount < 2 {
+				s.outline = mix(s.outline, uint64(c))
+			}
+			at++
+			continue
+		}
+		from, classes, hash := at, byte(0), uint32(0)
+		for ; at < len(b) && tokenBytes[b[at]] != 0; at++ {
+			classes, hash = classes|tokenBytes[b[at]], hash*31+uint32(b[at])
+		}
+		switch {
+		case at == maxShaped: // the token may be cut off
+		case classes == inWord:
+			s.addWord(hash)
+			word, values = b[from:at], 0
+		default:
+			values++
+			if isDigit(b[from]) && len(s.numbers) < maxNumbers && !namesIdentifier(word, values) {
+				s.addNumber(b, number{place: s.wordCount*maxShaped + values, from: from, to: at})
+			}
+		}
+	}
+	s.outline = mix(s.outline, uint64(s.wordCount))
+}
+
+func (s *shape) addWord(hash uint32) {
+	if s.wordCount < len(s.words) {
+		s.words[s.wordCount] = hash
+	}
+	s.hash = mix(s.hash, uint64(hash))
+	s.wordCount++
+}
+
+// quotedValueLength returns the length of the value and the closing quote that follow the quote at a position. It returns 0 for an
+// apostrophe, and for a text that is itself a message, which its key shows.
+func quotedValueLength(b []byte, at int, key []byte) int {
+	if at > 0 && tokenBytes[b[at-1]] != 0 {
+		return 0
+	}
+	if at > 0 && b[at-1] == '=' {
+		switch string(key) {
+		case "msg", "message", "event", "err", "error", "reason", "status", "state", "result", "outcome":
+			return 0
+		}
+	}
+	isClosing := at+1 == len(b) || b[at+1] == ' ' || b[at+1] == ','
+	if isClosing {
+		return 0
+	}
+	return bytes.IndexByte(b[at+1:], b[at]) + 1
+}
+
+// namesIdentifier reports whether the value that follows a word, counted from 1, identifies something, so that its size means nothing.
+func namesIdentifier(word []byte, value int) bool {
+	if value > 1 || len(word) < 2 {
+		return false
+	}
+	switch string(word[len(word)-2:]) {
+	case "id", "Id", "ID":
+		return true
+	}
+	return bytes.HasSuffix(word, []byte("ffset")) || string(word) == "port"
+}
+
+// addNumber adds a token that starts with a digit, if it is a number with an optional unit.
+func (s *shape) addNumber(b []byte, n number) {
+	// It is a port, a part of a time, or a group of digits.
+	if n.from > 1 && (b[n.from-1] == ':' || b[n.from-1] == ',') && isDigit(b[n.from-2]) {
+		return
+	}
+	token := bytes.TrimSuffix(b[n.from:n.to], []byte("."))
+	const maxDigits = 10 // more make a timestamp or an ID
+	digits := 0
+	for ; digits < len(token) && isDigit(token[digits]); digits++ {
+		n.value = 10*n.value + int64(token[digits]-'0')
+	}
+	switch unit := token[digits:]; {
+	case digits >= maxDigits:
+		return
+	case len(unit) == 0:
+	case string(unit) == "ms":
+		n.value, n.isDuration = 1000*n.value, true
+	case unit[len(unit)-1] == 's': // Go changes the unit with the size
+		duration, err := time.ParseDuration(string(token))
+		if err != nil {
+			return
+		}
+		n.value, n.isDuration = duration.Microseconds(), true
+	case unit[0] != '.' || len(bytes.TrimLeft(unit[1:], "0123456789")) > 0:
+		return
+	default: // the earlier maximum must not be understated
+		n.value++
+	}
+	s.numbers = append(s.numbers, n)
+}

@@ -165,7 +165,7 @@ func (a *Answer) describeFinding(g *Group, f *Finding, date shortanswer.Dating) 
 	saysDuration := s.Impact != "" && g.Lag != nil && g.Lag.State == lag.Stalled.String() && f.Kind != "crashLoop"
 	saysLag := s.Impact == "" && f.Messages != nil && findings.Kind(f.Kind).Problem() == incident.Progress
 	if a.Impact, a.Owners = "", describeOwners(g, f); !saysLag {
-		a.Impact = describeImpact(g, !saysDuration)
+		a.Impact = cmp.Or(describeLeftBehind(g, f), describeImpact(g, !saysDuration))
 	}
 	a.Where, a.Why, a.Exception = humanize.Escape(s.Where), humanize.Escape(s.Why), humanize.Escape(f.Exception)
 	a.Next, a.Command, a.NotSent = humanize.Escape(s.Next), humanize.Escape(s.Command), f.WhyNotSent()
@@ -283,6 +283,22 @@ func describeImpact(g *Group, withAge bool) string {
 		text += "; about " + humanize.Seconds(*l.CatchUpInMs) + " to catch up"
 	}
 	return text
+}
+
+// describeLeftBehind counts the messages that a finding is about if the group's lag omits them, and otherwise returns "".
+func describeLeftBehind(g *Group, f *Finding) string {
+	var messages int64
+	var topics []string
+	for i := 0; g.Lag != nil && i < len(g.Lag.Partitions); i++ {
+		if p := g.Lag.Partitions[i]; isLeftBehind(p) && slices.Contains(f.Partitions[p.Topic], p.Partition) {
+			messages, topics = messages+*p.Messages, append(topics, p.Topic)
+		}
+	}
+	if topics == nil {
+		return ""
+	}
+	names := humanize.And(humanize.Limit(humanize.Names(slices.Compact(topics)), 3))
+	return humanize.Count(messages, "message") + " in " + names + ", to which no member subscribes"
 }
 
 // isLeftBehind reports whether messages are waiting in a partition that the group's lag omits.

@@ -105,3 +105,27 @@ func TestOutputsAgreeWhetherAGroupIsHealthy(t *testing.T) {
 		assert.Equal(t, c.want, slices.ContainsFunc(lines, func(l wording.LabeledLine) bool { return l.Label == "healthy" }), name)
 	}
 }
+
+func TestLagCountsTheMessagesOfADroppedTopic(t *testing.T) {
+	dropped := func(severity, kind string, subscribed int64) *Group {
+		g := stalledGroup(Finding{
+			Kind: kind, Severity: severity, Partitions: Assignment{"payments": {0, 1}},
+			Answer: &FindingAnswer{What: kind, Impact: "with 454 messages waiting"},
+		})
+		g.Lag.State, g.Lag.Messages = "keepsUp", &subscribed
+		for i, messages := range []int64{400, 54, 7} {
+			topic := []string{"payments", "payments", "retired"}[i]
+			g.Lag.Partitions = append(g.Lag.Partitions,
+				PartitionLag{Topic: topic, Partition: int32(i), Note: "unsubscribed", Lag: Lag{Messages: &messages}})
+		}
+		return g
+	}
+	const want = "454 messages in payments, to which no member subscribes"
+	assert.Equal(t, want, answerFor(dropped("warning", "topicUnsubscribed", 3)).Impact)
+	assert.Equal(t, want, answerFor(dropped("warning", "topicUnsubscribed", 0)).Impact)
+	assert.Equal(t, want, answerFor(dropped("info", "topicUnsubscribed", 3)).Impact)
+
+	other := dropped("critical", "stuck", 3)
+	other.Diagnosis.Findings[0].Partitions = Assignment{"orders": {0}}
+	assert.Equal(t, "3 messages, 1 min", answerFor(other).Impact)
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -15,6 +16,9 @@ const minSparkBars = 3
 // sparkline returns the lag's recent history as a suffix of the impact, or "" if there is none to show.
 func (e *Explanation) sparkline(t *display.Text, a *api.Answer) string {
 	if !t.Unicode || a.Impact == "" || e.Now == nil || e.Now.Lag == nil {
+		return ""
+	}
+	if e.omitsLagOf(a.Kind) {
 		return ""
 	}
 	peaks := e.Now.Lag.PeaksPerMinute(e.Now.Lag.History)
@@ -31,4 +35,16 @@ func (e *Explanation) sparkline(t *display.Text, a *api.Answer) string {
 		}
 	}
 	return fmt.Sprintf("   %s last %d min", &line, len(peaks))
+}
+
+// omitsLagOf reports whether the lag's history omits the messages that the first finding of a kind is about.
+func (e *Explanation) omitsLagOf(kind string) bool {
+	if e.Now.Diagnosis == nil {
+		return false
+	}
+	all := e.Now.Diagnosis.Findings
+	lead := slices.IndexFunc(all, func(f api.Finding) bool { return f.Kind == kind })
+	return lead >= 0 && slices.ContainsFunc(e.Now.Lag.Partitions, func(p api.PartitionLag) bool {
+		return p.Note == string(lag.Unsubscribed) && slices.Contains(all[lead].Partitions[p.Topic], p.Partition)
+	})
 }

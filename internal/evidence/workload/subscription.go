@@ -24,6 +24,8 @@ type droppedTopics struct {
 	messages int64
 	// hasOtherLag is set if messages are waiting in the subscribed topics too.
 	hasOtherLag bool
+	// isCounted is set if the answer is about these messages, and so counts them already.
+	isCounted bool
 	// why says what the rollout has changed, as a clause that starts with the rollout.
 	why string
 }
@@ -121,6 +123,7 @@ func (r *Report) explainDroppedTopics(g *api.Group, lead *api.Finding) {
 		return
 	}
 	concernsDropped := slices.ContainsFunc(r.dropped.names, func(topic string) bool { return len(lead.Partitions[topic]) > 0 })
+	r.dropped.isCounted = concernsDropped
 	isAboutIt := lead.Kind == "topicMissing" && !w.hasOwnedAll(g.SubscribedTopics) || lead.Kind == "topicUnsubscribed" && concernsDropped
 	if !isAboutIt || lead.Place == string(rootcause.InCluster) {
 		return
@@ -144,7 +147,7 @@ func (r *Report) addDroppedTopics(a *api.Answer) {
 		return
 	}
 	waiting := humanize.Count(d.messages, "message") + " in " + listTopics(d.names, humanize.And) + ", to which no member subscribes"
-	if d.hasOtherLag && a.Impact != "" {
+	if d.hasOtherLag && !d.isCounted && a.Impact != "" {
 		waiting = a.Impact + "; also " + waiting
 	}
 	a.Impact = waiting

@@ -188,6 +188,12 @@ export function timeLag(of?: AnyLag): string {
 
 export const TimeLag = ({ of }: { of?: AnyLag }) => <>{timeLag(of)}</>;
 
+/** Counts the messages of a finding about a topic without a subscriber, which the group's lag may omit. It returns "" for other findings. */
+export function unsubscribedLag(f?: Pick<api.Finding, "kind" | "messages">): string {
+  if (f?.kind !== "topicUnsubscribed" || !f.messages) return "";
+  return `${f.messages.bound === "exact" ? "" : "≥ "}${count(f.messages.value, "message")}`;
+}
+
 /** Shows how a lag develops. Only a finding has a severity, so the state has no color. */
 export const Progress = ({ of }: { of?: AnyLag }) =>
   of ? (

@@ -3,7 +3,7 @@ import { href, param } from "../address";
 import { AnswerPanel, answerOf, type Figure, StateBadge } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, Labels, Title, timeLag, withoutMetadata } from "../parts";
+import { Answered, Badge, Labels, Title, timeLag, unsubscribedLag, withoutMetadata } from "../parts";
 import { explain } from "../server";
 import { subjectHref } from "../subject";
 import { Timeline } from "../timeline/timeline";
@@ -29,7 +29,7 @@ export function Group() {
         {(e) => (
           <>
             {answer && (
-              <AnswerPanel answer={answer} figures={g ? figuresOf(g) : []}>
+              <AnswerPanel answer={answer} figures={g ? figuresOf(g, answer.kind) : []}>
                 {(answer.kind || deeper) && <Application group={id} deeper={deeper} onChange={setDeeper} />}
                 {cause && <a href={subjectHref(cause)}>View the cause</a>}
                 {silent && <a href={href("topic", { name: silent })}>View the silent topic</a>}
@@ -54,13 +54,15 @@ function answerIn(e: api.Explanation): api.Answer {
   );
 }
 
-function figuresOf({ lag, members, classic, polled, notCurrent }: api.Group): Figure[] {
+function figuresOf({ lag, members, classic, polled, notCurrent, diagnosis }: api.Group, kind?: string): Figure[] {
   const joins = classic?.rebalancing; // members is the last generation
   const ofMembers = {
     label: notCurrent ? "Members (last known)" : "Members",
     value: polled?.membersProblem ? "not known" : number(joins ? joins.joining.length + joins.waitedFor.length : members.length),
   };
   if (!lag) return [ofMembers];
+  const unsubscribed = unsubscribedLag(diagnosis?.findings.find((f) => f.kind === kind));
+  if (unsubscribed) return [{ label: "Lag without a subscriber", value: unsubscribed }, ofMembers];
   const isPartial = lag.unknownPartitions || lag.uncommittedPartitions;
   const catchesUp = lag.catchUpInMs !== null && lag.state !== "keepsUp";
   return [

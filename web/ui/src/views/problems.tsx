@@ -4,7 +4,7 @@ import { href } from "../address";
 import { answerOf, Reasons, StateBadge } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Badge, GroupLink, Labels, lacks, severityTone, TimeLag } from "../parts";
+import { Badge, GroupLink, Labels, lacks, severityTone, TimeLag, unsubscribedLag } from "../parts";
 import { ask, explain, literal } from "../server";
 import { Sparkline } from "../sparkline";
 import { explains, subjectHref, subjectName } from "../subject";
@@ -126,6 +126,7 @@ function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; 
 
 function Problem({ finding: f, summary, alike }: { finding: api.GroupFinding; summary?: api.Summary; alike: api.GroupFinding[] }) {
   const { value } = useAnswer([f.group], () => explain(f.group));
+  const unsubscribed = unsubscribedLag(f);
   const { what, where, why, next, command, state } = value?.answer?.kind
     ? value.answer
     : { ...answerOf(f), why: undefined, next: undefined };
@@ -135,7 +136,8 @@ function Problem({ finding: f, summary, alike }: { finding: api.GroupFinding; su
         <div class="title">
           <StateBadge state={f.severity} /> <GroupLink id={f.group} /> <Labels of={f} />
         </div>
-        {summary?.lag?.messages != null && (
+        {unsubscribed && <span class="dim">{unsubscribed}</span>}
+        {!unsubscribed && summary?.lag?.messages != null && (
           <div class="trend">
             <Sparkline peaks={summary.trend} />
             <span class="dim">

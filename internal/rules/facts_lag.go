@@ -130,14 +130,7 @@ const growthWindow = 2 * minute
 // It works when the consume rates are unknown, because a slow member takes turns between its partitions.
 func (d *diagnosis) lagGrowth() float64 {
 	samples := d.surroundings.lagHistory(d.ID)
-	at := func(ago int64) (found lag.Sample) {
-		for _, s := range samples {
-			if s.At <= d.lag.At-ago {
-				found = s
-			}
-		}
-		return found
-	}
+	at := func(ago int64) lag.Sample { return sampleAt(samples, d.lag.At-ago) }
 	first, middle, last := at(growthWindow), at(growthWindow/2), at(0)
 	isKnown := first.Known && middle.Known && last.Known
 	if !isKnown || first.Messages >= middle.Messages || middle.Messages >= last.Messages || first.Age >= last.Age {
@@ -152,7 +145,11 @@ func isUnrated(p *lag.PartitionLag) bool { return p.State == lag.Behind && p.Rea
 // growingLag returns the finding for partitions that fall behind.
 func (d *diagnosis) growingLag(falling partitions, rates combinedRates) Finding {
 	ids, _ := describeMembers(d.owners(falling))
-	return Finding{Severity: d.lagSeverity(rates.Age, behindWarning), Partitions: falling, Members: ids, Messages: rates.Messages}
+	severity := d.lagSeverity(rates.Age, behindWarning)
+	if severity == Warning && d.growsWithoutBound(falling, rates) {
+		severity = Critical
+	}
+	return Finding{Severity: severity, Partitions: falling, Members: ids, Messages: rates.Messages}
 }
 
 // lagSeverity judges a time lag that is not shrinking by the group's objective or baseline. A lag below floor is no warning.

@@ -14,13 +14,12 @@ var _ = define(rule{
 	Manual: manual{
 		Meaning: "The group's lag is growing, although it commits.",
 		Evidence: "The group consumes more slowly than producers write. A warning from 1 min of lag, and critical " +
-			"once the lag has grown by 1 h, both [relative to its baseline](baselines.md#time-lag). If it consumes less " +
+			"after [sustained growth](baselines.md#time-lag). If it consumes less " +
 			"than a third of what it kept up with before, it is critical at the limits of `stuck`. Includes " +
 			"partitions that wait while their owner works through another partition's backlog.",
-		Confirm: "Run `kafka-consumer-groups.sh --describe` twice. Both the current offset and the lag grow.",
-		Fix:     "It depends on the [cause](root-causes.md). More members help only if the members themselves are the bottleneck.",
-		FalseAlarms: "A burst of traffic that the group later works off looks the same while it lasts, " +
-			"unless it is a daily peak.",
+		Confirm:     "Run `kafka-consumer-groups.sh --describe` twice. Both the current offset and the lag grow.",
+		Fix:         "It depends on the [cause](root-causes.md). More members help only if the members themselves are the bottleneck.",
+		FalseAlarms: "A backfill looks the same while it lasts.",
 	},
 })
 

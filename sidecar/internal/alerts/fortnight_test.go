@@ -23,6 +23,9 @@ const (
 	day  = 24 * hour
 	// serviceDeadline is the time within which a group that commits every few seconds must page: 2 min plus notify.for.
 	serviceDeadline = 4 * time.Minute
+	// A lag that grows at half the speed of time must page within growthDeadline, or within surgeDeadline if a backfill could explain it.
+	growthDeadline = hour/2 + serviceDeadline
+	surgeDeadline  = hour + serviceDeadline
 )
 
 // fortnight returns the workloads of two weeks. Time 0 is a Monday at 00:00 UTC. Producers write one message per second on
@@ -55,11 +58,24 @@ func fortnight() []*workload {
 		{name: "scales-to-zero", produces: bursts, onDemand: true},
 		{name: "commits-less-often", newHabit: 4 * day, newInterval: 80 * time.Second},
 		{name: "commits-much-less-often", newHabit: 4 * day, newInterval: 5 * time.Minute},
+		{name: "backfill-of-50-min", produces: changes(1, 6, 3*day, 50*time.Minute), capacity: constant(2)},
+		{name: "backfill-of-90-min", produces: changes(1, 2.8, 3*day, 90*time.Minute), capacity: constant(2)},
+		{name: "backfill-in-one-minute", produces: changes(1, 300, 3*day, time.Minute), capacity: constant(2)},
+		{name: "backfill-in-waves", produces: backfillInWaves, capacity: constant(2)},
+		{name: "backfill-of-one-key", produces: changes(1, 6, 3*day, 25*time.Minute), capacity: constant(2), hasQuietPartition: true},
+		{name: "daily-import", produces: func(t time.Duration) float64 { return changes(1, 4, 2*hour, 45*time.Minute)(t % day) }, capacity: constant(2)},
+		{name: "slows-for-20-min", capacity: changes(2, 0.4, 3*day, 20*time.Minute)},
 
-		{name: "slows-for-3-hours", slows: true, outages: []fault{{5 * day, 5*day + 3*hour, 2*hour + serviceDeadline}}},
+		{
+			name: "hot-partition", produces: changes(1, 4, 5*day, 3*hour), capacity: constant(2), hasQuietPartition: true,
+			outages: []fault{{5 * day, 5*day + 3*hour, growthDeadline}},
+		},
+		{name: "traffic-quadruples", produces: changes(1, 4, 5*day, 3*hour), capacity: constant(2), outages: []fault{{5 * day, 5*day + 3*hour, surgeDeadline}}},
+		{name: "loses-a-third", capacity: changes(2, 0.66, 5*day, 4*hour), outages: []fault{{5 * day, 5*day + 4*hour, 3*hour/4 + serviceDeadline}}},
+		{name: "slows-for-3-hours", slows: true, outages: []fault{{5 * day, 5*day + 3*hour, growthDeadline}}},
 		{name: "slows-every-day", slows: true, outages: []fault{
-			{day, day + 3*hour, 2*hour + serviceDeadline}, {2 * day, 2*day + 3*hour, 2*hour + serviceDeadline},
-			{3 * day, 3*day + 3*hour, 2*hour + serviceDeadline}, {4 * day, 4*day + 3*hour, 2*hour + serviceDeadline},
+			{day, day + 3*hour, growthDeadline}, {2 * day, 2*day + 3*hour, growthDeadline},
+			{3 * day, 3*day + 3*hour, growthDeadline}, {4 * day, 4*day + 3*hour, growthDeadline},
 		}},
 		{name: "hourly-misses-3-runs", starts: every(hour, 0, nil), outages: []fault{{9*day + 3*hour, 9*day + 6*hour, hour / 4}}},
 		{name: "hourly-without-members-misses-a-run", starts: every(hour, 0, nil), neverJoins: true, outages: []fault{{4 * day, 4*day + hour, hour / 4}}},
@@ -117,6 +133,24 @@ func listOrDash(items []string) string {
 
 func constant(rate float64) func(time.Duration) float64 {
 	return func(time.Duration) float64 { return rate }
+}
+
+// changes returns a rate that differs from the usual one for a period.
+func changes(usual, changed float64, from, lasts time.Duration) func(time.Duration) float64 {
+	return func(t time.Duration) float64 {
+		if from <= t && t < from+lasts {
+			return changed
+		}
+		return usual
+	}
+}
+
+// backfillInWaves writes six times the usual traffic for 15 minutes of every half hour, for 2 hours.
+func backfillInWaves(t time.Duration) float64 {
+	if t%(hour/2) < hour/4 {
+		return changes(1, 6, 3*day, 2*hour)(t)
+	}
+	return 1
 }
 
 // constantBursts writes for a minute at times that never settle into a period, and at every midnight.

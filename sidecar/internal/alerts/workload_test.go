@@ -51,12 +51,14 @@ type workload struct {
 	pagesDaily bool // the outage is a lag that recedes every night, so it may page again on each day
 	// slows makes an outage a client bug instead, with which the consumer commits every 80 s, and half of the traffic.
 	slows bool
+	// hasQuietPartition adds a second partition with a message per step, in which the group always keeps up.
+	hasQuietPartition bool
 	// From newHabit on, the consumer commits every newInterval.
 	newHabit, newInterval time.Duration
 
 	topicID                int
 	end, position          float64
-	committed              int64
+	committed, quietEnd    int64
 	isRunning              bool
 	startedAt, lastBacklog time.Duration
 	caughtUp               []time.Duration // the times at which a backlog ended
@@ -97,6 +99,10 @@ func (w *workload) advance(t time.Duration) (records []string) {
 	}
 	hadBacklog, isBroken := int64(w.end) > w.committed, w.isBroken(t) && w.capacity == nil
 	w.end += rate(w.produces, 1)
+	if w.hasQuietPartition {
+		w.quietEnd++
+		records = append(records, w.commitIn(1, w.quietEnd))
+	}
 	runs := true
 	interval, capacity := cmp.Or(w.interval, step), rate(w.capacity, 50)
 	switch {
@@ -155,7 +161,19 @@ func (w *workload) watchBaseline(b *api.Baseline, t time.Duration) {
 
 func (w *workload) commit() string {
 	w.committed = int64(w.position)
-	return fmt.Sprintf(`1 {"group":%q,"topic":%[1]q,"partition":0} {"offset":%d,"commitTimestamp":%d}`, w.name, w.committed, time.Now().UnixMilli())
+	return w.commitIn(0, w.committed)
+}
+
+func (w *workload) commitIn(partition int, offset int64) string {
+	return fmt.Sprintf(`1 {"group":%q,"topic":%[1]q,"partition":%d} {"offset":%d,"commitTimestamp":%d}`, w.name, partition, offset, time.Now().UnixMilli())
+}
+
+// ends returns the log end offset of each partition.
+func (w *workload) ends() []int64 {
+	if w.hasQuietPartition {
+		return []int64{int64(w.end), w.quietEnd}
+	}
+	return []int64{int64(w.end)}
 }
 
 func (w *workload) membership() []string {
@@ -163,9 +181,13 @@ func (w *workload) membership() []string {
 	if !w.isRunning {
 		return []string{"8 " + key + " null", "5 " + key + " null"}
 	}
+	partitions := "0"
+	if w.hasQuietPartition {
+		partitions = "0,1"
+	}
 	return []string{
 		fmt.Sprintf(`5 %s {"clientId":"app","clientHost":"/10.0.0.7","subscribedTopicNames":[%q]}`, key, w.name),
-		fmt.Sprintf(`8 %s {"assignedPartitions":[{"topicId":"$%d","partitions":[0]}]}`, key, w.topicID),
+		fmt.Sprintf(`8 %s {"assignedPartitions":[{"topicId":"$%d","partitions":[%s]}]}`, key, w.topicID, partitions),
 	}
 }
 
@@ -198,16 +220,16 @@ func simulateWorkloads(t *testing.T, all []*workload, duration time.Duration) {
 		)
 		for i, w := range all {
 			w.topicID, byName[w.name] = i+2, w
-			c.Metadata(
-				fmt.Sprintf(`TopicRecord {"name":%q,"topicId":"$%d"}`, w.name, w.topicID),
-				fmt.Sprintf(`PartitionRecord {"topicId":"$%d","partitionId":0,"replicas":[1],"isr":[1],"leader":1}`, w.topicID),
-			)
+			c.Metadata(fmt.Sprintf(`TopicRecord {"name":%q,"topicId":"$%d"}`, w.name, w.topicID))
+			for partition := range w.ends() {
+				c.Metadata(fmt.Sprintf(`PartitionRecord {"topicId":"$%d","partitionId":%d,"replicas":[1],"isr":[1],"leader":1}`, w.topicID, partition))
+			}
 			c.Groups(0, w.commit())
 		}
 		tracker := lag.New(lag.Options{Pipeline: c.Pipeline, Source: func(_ context.Context, _ kafka.NodeID, q *lag.Question) (*lag.Answer, error) {
 			a := new(lag.Answer)
 			for _, p := range q.Ends {
-				a.Ends = append(a.Ends, lag.End{Partition: p, End: int64(byName[p.Topic].end)})
+				a.Ends = append(a.Ends, lag.End{Partition: p, End: byName[p.Topic].ends()[p.Number]})
 			}
 			return a, nil
 		}})

@@ -193,7 +193,7 @@ var mayAwaitTransaction = &question{currentState, func(q *inquiry) fact {
 		return refuted("No member fetches the partitions")
 	}
 	// The log would grow if a producer were writing ordinary messages.
-	written, isKnown := q.written(period{q.onset.until, (q.onset.until + q.now) / 2})
+	written, isKnown := q.writtenTo(partitionsOf(q.affected), period{q.onset.until, (q.onset.until + q.now) / 2})
 	return fact{
 		isHint: isKnown && written == 0 && slices.ContainsFunc(q.affected, func(p partition) bool { return p.Batches != nil && p.Batches.Next.Transactional }),
 		text:   "No open transaction was found at the committed offsets, but one may follow a few aborted records.",

@@ -21,20 +21,36 @@ type rates struct {
 	// before is the produce rate just before the lag began to grow. The group then kept up, so it consumed as fast. seconds is
 	// the time over which before was measured, or 0 if before is unknown.
 	before, seconds float64
+	// dispersion is the variance of the number of messages in a period, divided by its mean. It is 1 for messages that arrive
+	// independently, the batch size for batches that do, and less for a regular producer.
+	dispersion float64
+}
+
+// Errors of a rate are multiples of its standard deviation. A group is diagnosed again every few seconds, so a change is asserted
+// only beyond what flat traffic reaches in any of those looks.
+const (
+	likelyError  = 2
+	extremeError = 5
+)
+
+// errorOf returns the error of the difference between the earlier rate and a current one. It is at least the likely error of
+// independent arrivals.
+func (r rates) errorOf(current, deviations float64) float64 {
+	variance := r.before/r.seconds + max(current, r.before)/(growthWindow/second)
+	return math.Sqrt(variance) * max(likelyError, deviations*math.Sqrt(r.dispersion))
 }
 
 // accountsForGrowth tests whether the change from the earlier rate to a current one makes up most of the difference between
 // producing and consuming. The rise of the traffic and the fall of the consumption add up to that difference, so they cannot
-// both be false. The change is an interval of two standard deviations of random arrivals.
+// both be false.
 func (r rates) accountsForGrowth(change, current float64, ifTrue fact, ifFalse string) fact {
 	if r.seconds == 0 {
 		return unknown("kraftside observed too little traffic before the lag began to grow to compare the rates.")
 	}
-	half, margin := (r.produced-r.consumed)/2, 2*math.Sqrt(r.before/r.seconds+current/(growthWindow/second))
-	switch {
-	case change > margin && change >= half:
+	switch half := (r.produced - r.consumed) / 2; {
+	case change > r.errorOf(current, extremeError) && change >= half:
 		return ifTrue
-	case change+margin < half:
+	case change+r.errorOf(current, likelyError) < half:
 		return refuted(fmt.Sprintf("%s: the rate was %s messages per second, and is now %s", ifFalse, wording.Rate(r.before), wording.Rate(current)))
 	}
 	return unknown("The rates have changed too little to compare them.")
@@ -143,22 +159,31 @@ func (q *inquiry) compareRates() {
 	}
 	// A longer period has less random error, but kraftside or the group may be too young for it.
 	for _, length := range []int64{5 * growthWindow, growthWindow, growthWindow / 2} {
-		if written, isKnown := q.written(period{q.onset.from - length, q.onset.from}); isKnown && q.createdAt() <= q.onset.from-length {
+		if written, isKnown := q.writtenTo(partitionsOf(q.affected), period{q.onset.from - length, q.onset.from}); isKnown && q.createdAt() <= q.onset.from-length {
 			r.seconds = float64(length) / second
 			r.before = float64(written) / r.seconds
+			r.dispersion = q.dispersion()
 			return
 		}
 	}
 }
 
-// written returns the number of offsets that were written to the affected partitions in a period.
-func (q *inquiry) written(in period) (total int64, isKnown bool) {
-	isKnown = every(q.affected, func(p partition) bool {
-		count, isKnown := q.surroundings.written(p.Partition, in.from, in.until)
-		total += count
-		return isKnown
-	})
-	return total, isKnown
+// dispersion measures rates.dispersion before the lag began to grow. If no traffic is remembered from then, the latest traffic stands in.
+func (q *inquiry) dispersion() float64 {
+	flows := q.surroundings.lagDetail(q.ID).Flows
+	for _, until := range []int64{q.onset.from, q.now} {
+		var count, seconds, messages, squares float64
+		for _, f := range flows {
+			if length := float64(f.Until-f.From) / second; until-5*growthWindow < f.Until && f.Until <= until {
+				count, seconds = count+1, seconds+length
+				messages, squares = messages+f.Produced*length, squares+f.Produced*f.Produced*length
+			}
+		}
+		if mean := messages / seconds; count >= 3 && mean > 0 {
+			return max(0, squares-messages*mean) / (count - 1) / mean
+		}
+	}
+	return 0
 }
 
 // scalingAdvice says whether more members would let the group keep up, and how many it needs.

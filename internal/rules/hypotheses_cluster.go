@@ -154,7 +154,7 @@ var trafficHypotheses = []hypothesis{{
 	Check: "Check whether a few message keys account for most of the traffic.",
 	Fix:   "Spread the message keys more evenly, or speed up processing. More members cannot share one partition.",
 }, {
-	// The rise in traffic accounts for most of the lag's growth, and exceeds two standard deviations of random arrivals.
+	// The rise in traffic accounts for most of the lag's growth, and exceeds the error of its measurement.
 	Name: "trafficGrew", Title: "more traffic", Symptoms: symptoms{slow}, Place: inTraffic, Frequency: common,
 	Requires: questions{trafficRose}, Event: trafficRose, Check: "Compare the topic's MessagesInPerSec metric with its usual value.",
 	Fix: "Unless the traffic is a brief peak, {scaling}", Action: addsMembers,

@@ -78,7 +78,8 @@ func (s *supervisor) newReplica(pod int) *member {
 	defer s.starting.Unlock()
 	id := s.clientID(pod)
 	if s.protocol == "classic" {
-		id = map[string]string{java: "consumer-" + s.group + "-1", librdkafka: "rdkafka", franzGo: "kgo"}[s.lib]
+		defaults := map[string]string{java: "consumer-" + s.group + "-1", librdkafka: "rdkafka", franzGo: "kgo"}
+		id = defaults[s.lib]
 	}
 	return s.newMember(s.settings...).set("client.id", id).do("work", "20")
 }

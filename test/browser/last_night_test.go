@@ -106,7 +106,7 @@ func TestLastNight(t *testing.T) {
 	time.Sleep(20 * time.Second)
 
 	explain := fmt.Sprint("explain payments --target prod --at ", broken.Add(100*time.Second).UnixMilli())
-	assert.Regexp(t, `^payments had an incident.*because the ACL(?s:.*)\ncritical incident`, run(explain))
+	assert.Regexp(t, `(?s)^\w+ +payments had an incident.*because\s+the\s+ACL.*\ncritical incident`, run(explain))
 	var got struct{ Past struct{ Lag []api.LagSpan } }
 	encoded, err := exec.Command(program, strings.Fields(explain+" -o json")...).Output()
 	require.NoError(t, errors.Join(err, json.Unmarshal(encoded, &got)))

@@ -29,8 +29,9 @@ var calls = []struct {
 }{
 	{"status", `{}`, `(?s)incomplete.*down +unreachable`, false},
 	{"status", `{"target":"demo"}`, "groups need attention", false},
-	{"explain", `{"target":"demo","group":"payments","detail":true}`, "payments +consumer group", false},
-	{"explain", `{"target":"demo","group":"payments","at":"1m"}`, "lag +(up to|none)", false},
+	{"explain", `{"target":"demo","group":"payments","detail":true}`, "Group +consumer group", false},
+	{"explain", `{"target":"demo","group":"mailer"}`, `(?s)CRITICAL.*\nEvidence\n.*the onset.*\nPartitions\n`, false},
+	{"explain", `{"target":"demo","group":"payments","at":"1m"}`, "Lag +(up to|none)", false},
 	{"incidents", `{}`, "(?s)== demo ==.*mailer +critical", false},
 	{"report", `{"target":"demo"}`, "# Incident report", false},
 	{"history", `{"target":"demo","since":"1h"}`, "rack-9", false},

@@ -31,23 +31,3 @@ func (f *Finding) describeCause(add func(label, line string)) {
 		add("  also", humanize.Escape(d.result().Prose()))
 	}
 }
-
-// describeVerdicts passes a line for each undecided and each excluded cause to add. An exclusion shows only its fact, because a
-// title can be broader than the test. d may be nil.
-func (d *Differential) describeVerdicts(add func(label, line string)) {
-	if d == nil {
-		return
-	}
-	var facts []string
-	for _, c := range d.Candidates {
-		switch rootcause.Verdict(c.Verdict) {
-		case rootcause.CannotTell:
-			add("  cannot tell", humanize.Escape(strings.TrimSpace(c.Title+". "+c.Evidence+" "+c.Confirm)))
-		case rootcause.RuledOut:
-			if !slices.Contains(facts, c.Evidence) {
-				facts = append(facts, c.Evidence)
-				add("  checked", humanize.Escape(c.Evidence))
-			}
-		}
-	}
-}

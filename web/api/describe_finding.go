@@ -37,9 +37,6 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 		if add("  next", humanize.Escape(f.instruction())); f.Command != "" {
 			add("  command", display.Prompt+humanize.Escape(f.Command))
 		}
-		if t.Wide {
-			f.Differential.describeVerdicts(add)
-		}
 		add("  not sent", f.WhyNotSent())
 		if severity != findings.Info {
 			add("  manual", shortanswer.Help(f.Kind))
@@ -51,9 +48,7 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 	case state == isHealthy:
 		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
 		add("healthy", wording.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))
-		if g.Lag != nil && g.Type != "share" {
-			add("not visible", wording.ProcessingIsInvisible)
-		}
+		add("not visible", notVisible(g))
 	case state == isIdle && d.idleReason() != "":
 		add("idle", "no problem was found; it has nothing to consume"+d.idleReason())
 	case state == isIdle:
@@ -61,6 +56,14 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 	}
 	add("usually", g.Baseline.describe())
 	return all
+}
+
+// notVisible returns what the brokers cannot show about a healthy group, or "".
+func notVisible(g *Group) string {
+	if state, _ := g.standing(); state != isHealthy || g.Lag == nil || g.Type == "share" {
+		return ""
+	}
+	return wording.ProcessingIsInvisible
 }
 
 // summaryOf returns a finding's summary. For a missing topic, it adds the name of a similar topic, which only responses

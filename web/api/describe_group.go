@@ -12,11 +12,18 @@ import (
 
 // Describe returns the lines that the commands and the web UI show about the group. Their wording may change.
 func (g *Group) Describe(t *display.Text) wording.GroupLines {
-	return wording.GroupLines{
-		Findings: findingLines(t, g),
-		Lag:      append(lagLines(t, g.Lag, g.Polled != nil || g.Type == "share"), uncommittedLines(g)...),
-		Verdict:  verdictLines(t, g),
+	lines := wording.GroupLines{
+		Findings:       findingLines(t, g),
+		Lag:            append(lagLines(t, g.Lag, g.Polled != nil || g.Type == "share"), uncommittedLines(g)...),
+		Verdict:        verdictLines(t, g),
+		PartitionNotes: uncommittedLines(g),
+		Usually:        g.Baseline.describe(),
+		NotVisible:     notVisible(g),
 	}
+	if g.Lag != nil {
+		lines.PartitionNotes = append(noteLines(g.Lag.Partitions), lines.PartitionNotes...)
+	}
+	return lines
 }
 
 func verdictLines(t *display.Text, g *Group) []string {

@@ -58,9 +58,10 @@ func (a *Advice) Text(t *display.Text) {
 	defer a.historyNote(t)
 	for i := range a.Findings {
 		findingText(t, &a.Findings[i].Finding)
+		t.Printf("\n")
 	}
 	if a.Rebalances == 0 {
-		t.Printf("%s %s\n", a.none("rebalances", " are known"), a.Period)
+		headline(t, "info", "No advice: "+a.none("rebalances", " are known")+" "+a.Period+".")
 		return
 	}
 	found := "the logs show no setting that would have helped"
@@ -69,7 +70,8 @@ func (a *Advice) Text(t *display.Text) {
 	} else if a.Polled {
 		found = "polling does not show whether a setting would have helped"
 	}
-	t.Printf("%s in %s %s: %s\n", humanize.Count(a.Rebalances, "rebalance"), humanize.Count(a.Groups, "group"), a.Period, found)
+	examined := humanize.Count(a.Rebalances, "rebalance") + " in " + humanize.Count(a.Groups, "group")
+	headline(t, "info", examined+" "+a.Period+": "+found+".")
 	for i := range a.Remedies {
 		if i == maxRemedies && !t.Wide {
 			t.Printf("\n%s\n", t.Dim(fmt.Sprintf("and %d more (use -o wide to show all)", len(a.Remedies)-i)))
@@ -84,14 +86,12 @@ func remedyText(t *display.Text, r *api.Remedy) {
 	if r.Confidence == "likely" {
 		evidence += t.Yellow(" (likely)")
 	}
-	t.Printf("\n")
-	t.Sentence("", evidence, 0)
-	var out rows
+	p := parts{t: t}
+	p.add("Why", evidence)
 	if c := &r.Cost; c.TotalMs > 0 {
-		out.add("cost", (&api.Cost{Unread: *c}).Describe()+", "+humanize.Millis(c.TotalMs)+" in total across partitions")
+		p.add("Cost", (&api.Cost{Unread: *c}).Describe()+", "+humanize.Millis(c.TotalMs)+" in total across partitions")
 	}
-	out.add("fix", humanize.Escape(r.Do))
-	out.add("trade-off", humanize.Escape(r.Price))
-	out.add("epochs", humanize.Ranges(r.Epochs)+", most recently at "+t.Format(int64(r.LastAt)))
-	t.Table("  ", out)
+	p.add("Fix", humanize.Escape(r.Do))
+	p.add("Caveat", humanize.Escape(r.Price))
+	p.add("Epochs", humanize.Ranges(r.Epochs)+", most recently at "+t.Second(int64(r.LastAt)))
 }

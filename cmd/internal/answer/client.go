@@ -12,7 +12,7 @@ import (
 func unparsable(g *api.Group) (lines []string) {
 	for i := range g.Members {
 		if m := &g.Members[i]; len(m.Unparsable) > 0 {
-			lines = append(lines, "the "+humanize.And(m.Unparsable)+" of member "+humanize.Name(m.MemberID))
+			lines = append(lines, "the "+humanize.And(m.Unparsable)+" of member "+humanize.Name(m.MemberID)+" cannot be parsed")
 		}
 	}
 	return humanize.Limit(lines, humanize.MaxListed)

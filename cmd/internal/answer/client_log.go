@@ -299,28 +299,25 @@ func (e *Explanation) clientLog(t *display.Text) {
 	if log == nil {
 		return
 	}
-	t.Printf("\n%s\n", t.Bold("application"))
-	p := parts{t: t, begun: true}
+	p := parts{t: t, title: "Application"}
 	if p.add("Client", log.Library); log.PollRecords > 0 {
 		p.add("", fmt.Sprintf("max.poll.records=%d, max.poll.interval.ms=%d", log.PollRecords, log.PollIntervalMs))
 	}
 	for i := range log.Quotes {
-		p.add("Log", describeQuote(t.Clock, &log.Quotes[i], log))
-		p.quote(log.Quotes[i].Lines...)
+		p.addNewQuote("Log", describeQuote(t.Clock, &log.Quotes[i], log), log.Quotes[i].Lines...)
 	}
 	switch {
 	case len(log.Quotes) > 0 || !log.HasLog:
 	case log.Older != nil:
-		p.add("Log", describeOlder(t.Clock, log))
-		p.quote(log.Older.Lines...)
+		p.addNewQuote("Log", describeOlder(t.Clock, log), log.Older.Lines...)
 	case log.HasProblem:
 		p.add("Log", "Nothing in it is linked to a problem of the group. That excludes nothing.")
 	default:
-		p.add("Log", describeNoErrors(log))
+		p.addNewQuote("Log", describeNoErrors(log))
 	}
 	e.logPatterns(&p)
 	for i := range log.Threads {
-		p.add("Stack", describeThread(&log.Threads[i], log.HasSeveralSources))
+		p.addNewQuote("Stack", describeThread(&log.Threads[i], log.HasSeveralSources))
 	}
-	p.add("Note", log.Notes...)
+	p.add("Note", slices.DeleteFunc(slices.Clone(log.Notes), p.hasSaid)...)
 }

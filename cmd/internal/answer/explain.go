@@ -39,6 +39,9 @@ type Explanation struct {
 	LogOnly bool `json:"logOnly,omitempty"`
 	// Workload holds what Kubernetes says. It is absent without --pods.
 	Workload *workload.Report `json:"workload,omitempty"`
+	// Onset holds the changes and the traffic around the start of the leading problem. It is absent if there is no problem, and with
+	// --watch or flags that select rebalances.
+	Onset *Onset `json:"onset,omitempty"`
 	// Past is set instead of Diagnosis with --at or --until.
 	Past *Past `json:"past,omitempty"`
 	// Now is the current state of the group, or nil if the group no longer exists.
@@ -80,8 +83,12 @@ func (e *Explanation) Text(t *display.Text) {
 		e.clientLog(t)
 		return
 	}
-	if e.Answer == nil || e.Detailed || t.Wide {
+	if e.Answer == nil || e.Detailed {
 		e.details(t)
+		return
+	}
+	if t.Wide {
+		e.evidence(t)
 		return
 	}
 	if e.short(t); e.HasOwnLog {
@@ -91,12 +98,7 @@ func (e *Explanation) Text(t *display.Text) {
 
 // details prints the headline, the current findings, and then the incidents and rebalances, newest first.
 func (e *Explanation) details(t *display.Text) {
-	defer e.historyNote(t)
-	var names *strings.Replacer
-	if e.Workload != nil {
-		names = e.Workload.Names()
-	}
-	t.Names = names
+	t.Names = e.podNames()
 	if e.Past != nil {
 		e.past(t)
 	} else {
@@ -105,7 +107,13 @@ func (e *Explanation) details(t *display.Text) {
 	t.Names = nil // quotes stay as they are
 	e.workload(t)
 	e.clientLog(t)
-	t.Names = names
+	t.Names = e.podNames()
+	e.history(t)
+}
+
+// history prints the incidents and the rebalances, newest first.
+func (e *Explanation) history(t *display.Text) {
+	defer e.historyNote(t)
 	e.incidents(t)
 	if len(e.Rebalances) == 0 {
 		t.Printf("\nno rebalances are known %s\n", cmp.Or(e.Selection, "for this group"))
@@ -139,23 +147,25 @@ func (e *Explanation) present(t *display.Text) {
 	if len(e.Episodes) > 0 { // sidecars of an earlier release do not report episodes
 		newest = &e.Episodes[0]
 	}
-	headline := api.Headline
+	summarize := api.Headline
 	if e.Selected && newest != nil {
-		headline = api.EpisodeHeadline
+		summarize = api.EpisodeHeadline
 	}
-	isSaidBelow := !e.Detailed && e.Diagnosis.Problem() != nil
-	line := headline(t.Clock, e.Group, newest, e.Now, e.Unanswered)
+	line := summarize(t.Clock, e.Group, newest, e.Now, e.Unanswered)
 	if e.concernInLog() != "" && e.Answer != nil { // that headline may call the group healthy
 		line = e.Answer.What
 	}
-	if line = api.WithRecentIncident(line, t.Clock, e.Incidents); line != "" && !isSaidBelow {
+	if line = api.WithRecentIncident(line, t.Clock, e.Incidents); line != "" {
 		t.Printf("%s\n\n", line)
 	}
 	if e.Now != nil {
-		head(t, e.Now)
-		if found := append(ruleRows(e.Now), findingRows(e.Now.Describe(t).Findings)...); len(found) > 0 {
-			t.Fit("  ", found)
+		t.Printf("%s   %s\n", t.Bold(humanize.Name(e.Group)), strings.Join(headCells(t, e.Now), "   "))
+		var found rows
+		if len(e.Labels) > 0 {
+			found.add("labels", labelsText(e.Labels))
 		}
+		found.add("rules", ruleLines(e.Now)...)
+		t.Fit("  ", append(found, findingRows(e.Now.Describe(t).Findings)...))
 	} else if e.Unanswered {
 		t.Printf("%s   current state not known\n", t.Bold(humanize.Name(e.Group)))
 	} else {
@@ -176,8 +186,8 @@ func gapText(t *display.Text, g *api.Gap) string {
 	return t.Yellow(text + " " + verb + " not observed")
 }
 
-// head prints the first line of a group's description.
-func head(t *display.Text, g *api.Group) {
+// headCells returns a group's type, coordinator, epoch and state.
+func headCells(t *display.Text, g *api.Group) []string {
 	coordinator := "no coordinator"
 	if g.Coordinator != nil {
 		coordinator = "coordinator: " + broker(g.Coordinator)
@@ -186,12 +196,15 @@ func head(t *display.Text, g *api.Group) {
 	} else if g.ReadAt.MetadataOffset == nil {
 		coordinator = "coordinator: unknown"
 	}
-	if g.Polled != nil {
-		polledHead(t, g, coordinator)
-		return
+	cells := []string{humanize.Name(g.Type) + " group", coordinator}
+	if g.Polled == nil || g.Epoch >= 0 {
+		cells = append(cells, fmt.Sprint("epoch ", g.Epoch))
 	}
-	t.Printf("%s   %s group   %s   epoch %d   %s, %s%s\n", t.Bold(humanize.Name(g.Group)), humanize.Name(g.Type), coordinator, g.Epoch,
-		state(t, g.State), membersText(g), generationText(t, g))
+	members := state(t, g.State) + ", " + membersText(g)
+	if g.Polled != nil {
+		return append(cells, members+" (polled)")
+	}
+	return append(cells, members+generationText(t, g))
 }
 
 // generationText returns a note on how recent a classic group's state is. __consumer_offsets records only completed
@@ -200,7 +213,7 @@ func generationText(t *display.Text, g *api.Group) string {
 	if g.Classic == nil || g.Classic.GenerationAt == nil || g.Classic.Rebalancing != nil {
 		return ""
 	}
-	return " as of " + t.Format(int64(*g.Classic.GenerationAt))
+	return " as of " + t.Second(int64(*g.Classic.GenerationAt))
 }
 
 // epochWord returns Kafka's term for the counter that r increments: "generation" for a classic group, and "epoch"

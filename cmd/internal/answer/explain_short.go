@@ -71,12 +71,7 @@ func (e *Explanation) printAnswer(t *display.Text, a *api.Answer) {
 }
 
 func (e *Explanation) printParts(t *display.Text, a *api.Answer) {
-	label := strings.ToUpper(a.State)
-	styled := t.Severity(label, a.State == "critical", a.State == "warning")
-	if a.State == "ok" {
-		styled = t.Green(label)
-	}
-	t.Sentence(t.Bold(styled)+"  ", a.What, len(label)+2)
+	headline(t, a.State, a.What)
 	p := parts{t: t}
 	p.add("Lag", a.Impact+e.sparkline(t, a))
 	p.add("Impact", a.Effects)
@@ -88,9 +83,8 @@ func (e *Explanation) printParts(t *display.Text, a *api.Answer) {
 	p.quote(a.Quote...)
 	p.add("Stack", a.Stack)
 	p.add("Also", a.Also...)
-	if p.add("Next", a.Next); a.Command != "" {
-		t.Printf("%*s%s\n", labelWidth, "", a.Command)
-	}
+	p.add("Next", a.Next)
+	p.command(a.Command)
 	p.add("Pods", a.Pods)
 	p.add("Labels", labelsText(e.Labels))
 	p.add("Note", a.LogNotes...)
@@ -130,35 +124,4 @@ func (e *Explanation) footer(a *api.Answer) string {
 		text += ". Polling can miss brief changes."
 	}
 	return text
-}
-
-// labelWidth is the column at which the text of a part begins.
-const labelWidth = 9
-
-// parts prints labeled paragraphs, after an empty line.
-type parts struct {
-	t     *display.Text
-	begun bool
-}
-
-func (p *parts) add(label string, texts ...string) {
-	for _, text := range texts {
-		if text == "" {
-			continue
-		}
-		if !p.begun {
-			p.t.Printf("\n")
-		}
-		p.t.Sentence("  "+label+strings.Repeat(" ", labelWidth-2-len(label)), text, labelWidth)
-		p.begun, label = true, ""
-	}
-}
-
-// quote prints text that is not kraftside's own.
-func (p *parts) quote(lines ...string) {
-	for _, line := range lines {
-		if line != "" {
-			p.t.Sentence(strings.Repeat(" ", labelWidth)+"> ", line, labelWidth+len("> "))
-		}
-	}
 }

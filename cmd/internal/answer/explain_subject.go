@@ -54,7 +54,8 @@ func (e *SubjectExplanation) Text(t *display.Text) {
 		paragraph(t)
 		findingText(t, f)
 		if f.AffectedGroups != nil {
-			t.Sentence("", "affected groups: "+humanize.And(humanize.Names(f.AffectedGroups.Groups)), 2)
+			p := parts{t: t, begun: true}
+			p.add("Groups", humanize.And(humanize.Names(f.AffectedGroups.Groups)))
 		}
 	}
 	if len(e.Diagnosis.Findings) > 0 && e.Answer.Pods+e.Answer.Log != "" {

@@ -34,24 +34,21 @@ func kindText(kind string) string {
 	return humanize.Name(kind)
 }
 
-// findingText prints a finding as a paragraph.
+// findingText prints the full text of a finding in the layout of an answer.
 func findingText(t *display.Text, f *api.Finding) {
-	t.Sentence("", bySeverity(t, humanize.Name(f.Severity), f)+": "+t.Bold(humanize.Escape(f.Summary)), 0)
-	var out rows
-	if f.Evidence != "" {
-		out.add("evidence", humanize.Escape(f.Evidence))
-	}
-	if where := rootcause.Place(f.Place).Sentence(); where != "" {
-		out.add("where", where)
-	}
-	if f.Remedy != "" {
-		out.add("next", humanize.Escape(f.Remedy))
+	p := parts{t: t}
+	headline(t, humanize.Name(f.Severity), humanize.Escape(f.Summary)+".")
+	p.add("Where", rootcause.Place(f.Place).Sentence())
+	p.add("Facts", humanize.Escape(f.Evidence))
+	if f.Instruction == "" {
+		p.add("Next", humanize.Escape(f.Remedy))
+	} else {
+		p.add("Next", humanize.Escape(f.Instruction))
+		p.command(humanize.Escape(f.Command))
 	}
 	if f.ManualURL != "" {
-		out.add("manual", shortanswer.Help(f.Kind))
+		p.add("Manual", shortanswer.Help(f.Kind))
 	}
-	t.Table("  ", out)
-	t.Printf("\n")
 }
 
 // attention prints the groups that have a critical finding or a warning, and returns the groups that it has named.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -12,66 +13,73 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Details prints each group's state, hash and members.
+// Details prints each group's answer, and then its state, partitions, members and hashes.
 func (a *Groups) Details(t *display.Text) {
 	for i := range a.Groups {
-		a.details(t, &a.Groups[i])
+		g := &a.Groups[i]
+		e := &Explanation{Group: g.Group, Now: g, Labels: g.Labels}
+		e.SetAnswer(t.Clock)
+		e.printParts(t, e.Answer)
+		a.facts(t, g)
+		partitionLags(t, g)
+		members(t, g)
+		a.topicHashes(t, g)
 	}
 }
 
-func (a *Groups) details(t *display.Text, g *api.Group) {
-	head(t, g)
-	t.Printf("\n")
-	t.Fit("", a.facts(t, g))
-	a.topicHashes(t, g)
-	members(t, g)
-	partitionLags(t, g)
-}
-
-// facts returns the table rows that describe g, which are printed between its heading and its members.
-func (a *Groups) facts(t *display.Text, g *api.Group) rows {
-	lines := g.Describe(t)
-	out := append(ruleRows(g), findingRows(lines.Findings)...)
-	add := out.add
-	add("lag", lines.Lag...)
-	add("hash", hashLines(g)...)
+// facts prints the parts that describe g, between its answer and its tables.
+func (a *Groups) facts(t *display.Text, g *api.Group) {
+	lines, p := g.Describe(t), parts{t: t}
+	p.addFindings(g)
+	p.add("Group", strings.Join(headCells(t, g), "; "))
+	p.add("", ofType(g))
+	p.add("Trend", lines.Lag...)
+	p.add("Topics", subscriptionLines(g)...)
+	p.add("Client", clientLines(g)...)
+	p.addHabits(g)
+	p.add("Hash", hashLines(g)...)
 	if a.Scheme == topichash.KIP && g.MetadataHash.KIP != nil {
-		add("KIP hash", number(g.MetadataHash.KIP))
+		p.add("", "KIP hash "+number(g.MetadataHash.KIP))
 	}
-	add("verdict", lines.Verdict...)
-	if len(g.SubscribedTopics) > 0 && len(g.TopicHashes) == 0 {
-		add("topics", names(g.SubscribedTopics))
+	lines.Verdict[0] = "verdict " + lines.Verdict[0]
+	p.add("", lines.Verdict...)
+	if g.AssignmentEpoch != g.Epoch && g.AssignmentEpoch >= 0 {
+		p.add("Note", fmt.Sprintf("The assignment is from epoch %d; the assignment for epoch %d is pending.", g.AssignmentEpoch, g.Epoch))
+	}
+	if a := g.Anomalies; a != nil {
+		p.add("Note", t.Yellow(fmt.Sprintf("%s, most recently at offset %s: %s", humanize.Plural(a.Count, "anomaly", "anomalies"),
+			number(a.Last.Offset), humanize.Escape(a.Last.Reason))))
+	}
+	if g.Polled != nil {
+		p.add("Polled", pollLines(t, g.Polled)...)
+		return
+	}
+	p.add("Read", fmt.Sprintf("up to metadata offset %s, %s-%d offset %s",
+		number(g.ReadAt.MetadataOffset), kafka.OffsetsTopic, g.OffsetsPartition, number(g.ReadAt.Offset)))
+}
+
+// subscriptionLines returns the topics, unless the table of hashes lists them, and the regular expressions.
+func subscriptionLines(g *api.Group) (lines []string) {
+	if len(g.TopicHashes) == 0 {
+		lines = append(lines, names(g.SubscribedTopics))
 	}
 	for i := range g.Regexes {
 		r := &g.Regexes[i]
+		matches := fmt.Sprintf("%s   resolved at metadata offset %s", orDash(names(r.Topics)), number(r.MetadataOffset))
 		if g.Polled != nil {
-			add("regex", fmt.Sprintf("%s  ->  at least %s", humanize.Name(r.Expression), names(r.Topics)))
-			continue
+			matches = "at least " + names(r.Topics)
 		}
-		add("regex", fmt.Sprintf("%s  ->  %s   resolved at metadata offset %s", humanize.Name(r.Expression),
-			orDash(names(r.Topics)), number(r.MetadataOffset)))
+		lines = append(lines, "regex "+humanize.Name(r.Expression)+"  ->  "+matches)
 	}
-	if g.AssignmentEpoch != g.Epoch && g.AssignmentEpoch >= 0 {
-		add("assignment", fmt.Sprintf("from epoch %d; the assignment for epoch %d is pending", g.AssignmentEpoch, g.Epoch))
+	return lines
+}
+
+func clientLines(g *api.Group) []string {
+	lines := library(g)
+	if g.Assignor != nil {
+		lines = append(lines, "assignor "+humanize.Name(*g.Assignor))
 	}
-	add("assignor", assignor(g)...)
-	add("library", library(g)...)
-	add("migration", migration(g)...)
-	add("unparsable", unparsable(g)...)
-	if label, line := ofType(g); label != "" {
-		add(label, line)
-	}
-	if a := g.Anomalies; a != nil {
-		add("anomalies", t.Yellow(fmt.Sprintf("%d, most recently at offset %s: %s", a.Count, number(a.Last.Offset),
-			humanize.Escape(a.Last.Reason))))
-	}
-	if g.Polled != nil {
-		add("polled", pollLines(t, g.Polled)...)
-		return out
-	}
-	add("read up to", fmt.Sprintf("metadata offset %[1]s, %[4]s-%[3]d offset %[2]s",
-		number(g.ReadAt.MetadataOffset), number(g.ReadAt.Offset), g.OffsetsPartition, kafka.OffsetsTopic))
-	return out
+	return slices.Concat(lines, migration(g), unparsable(g))
 }
 
 func hashLines(g *api.Group) []string {
@@ -104,40 +112,33 @@ func computed(h *api.MetadataHash) string {
 	return fmt.Sprintf("%s computed at metadata offset %s", number(h.Computed), number(h.ComputedAtOffset))
 }
 
-func assignor(g *api.Group) []string {
-	if g.Assignor == nil {
-		return nil
-	}
-	return []string{humanize.Name(*g.Assignor)}
-}
-
-// ofType returns the label and the text of the table row that is specific to g's group type.
-func ofType(g *api.Group) (label, line string) {
+// ofType returns the line that is specific to g's group type, or "".
+func ofType(g *api.Group) (line string) {
 	switch {
 	case g.Classic != nil:
-		line = "type " + humanize.Name(g.Classic.ProtocolType)
+		line = "protocol type " + humanize.Name(g.Classic.ProtocolType)
 		if g.Classic.Leader != nil {
 			line += ", leader " + humanize.Name(*g.Classic.Leader)
 		}
 		if versions := streamsVersions(g); len(versions) > 1 {
 			line += "; members use Kafka Streams protocol versions " + humanize.And(versions) + ", so an upgrade is in progress"
 		}
-		return "protocol", line
+		return line
 	case g.Share != nil:
-		line = "initialized " + orDash(humanize.Partitions(g.Share.Initialized))
+		line = "share state: initialized " + orDash(humanize.Partitions(g.Share.Initialized))
 		if len(g.Share.Initializing) > 0 {
 			line += "; initializing " + humanize.Partitions(g.Share.Initializing)
 		}
 		if len(g.Share.Deleting) > 0 {
 			line += "; deleting " + names(g.Share.Deleting)
 		}
-		return "share state", line
+		return line
 	case g.Streams != nil:
-		return "topology", fmt.Sprintf("epoch %s, validated %s, %s", number(g.Streams.TopologyEpoch),
+		return fmt.Sprintf("topology epoch %s, validated %s, %s", number(g.Streams.TopologyEpoch),
 			number(g.Streams.ValidatedTopologyEpoch),
 			humanize.Plural(len(g.Streams.Subtopologies), "subtopology", "subtopologies"))
 	}
-	return "", ""
+	return ""
 }
 
 // streamsVersions returns the distinct protocol versions of the group's Kafka Streams members.

@@ -18,16 +18,13 @@ func labelsText(labels map[string]string) string {
 	return strings.Join(pairs, ",")
 }
 
-// ruleRows returns the table rows for what groups.rules says about g.
-func ruleRows(g *api.Group) (out rows) {
-	if len(g.Labels) > 0 {
-		out.add("labels", labelsText(g.Labels))
-	}
+// ruleLines returns what groups.rules expects of g.
+func ruleLines(g *api.Group) (lines []string) {
 	if g.MaxLagMs > 0 {
-		out.add("objective", "time lag of at most "+humanize.Millis(g.MaxLagMs))
+		lines = append(lines, "The objective is a time lag of at most "+humanize.Millis(g.MaxLagMs)+".")
 	}
 	if g.Ignored {
-		out.add("ignored", "a group rule makes all findings informational")
+		lines = append(lines, "A group rule makes all findings informational.")
 	}
-	return out
+	return lines
 }

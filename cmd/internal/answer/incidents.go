@@ -81,7 +81,8 @@ func withAge(t *display.Text, text string, at api.Time) string {
 
 func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows) {
 	f, peak := &i.Finding, peakOf(i)
-	if e.isCurrent(i, peak) {
+	isAnswered := e.Past != nil && e.Past.answered != "" && e.Past.answered == i.ID && !t.Wide
+	if isAnswered || e.isCurrent(i, peak) {
 		out.add("what", humanize.Name(f.Kind)+" (see above)")
 	} else {
 		out.add("what", humanize.Escape(f.Summary))
@@ -91,12 +92,8 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 			}
 		}
 	}
-	if e.Past != nil {
-		note := "Figures and ages are from the incident's peak."
-		if e.Workload != nil && e.Workload.Cause != nil {
-			note += " That diagnosis was made without the pods."
-		}
-		out.add("  note", note)
+	if e.Past != nil && !isAnswered {
+		out.add("  note", e.peakNote())
 	}
 	if len(i.Phases) > 1 {
 		var lines []string

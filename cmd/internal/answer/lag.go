@@ -79,23 +79,14 @@ func partitionLags(t *display.Text, g *api.Group) {
 	if g.Lag == nil || len(g.Lag.Partitions) == 0 {
 		return
 	}
-	readers := make(map[string]string)
-	for i := range g.Members {
-		m := &g.Members[i]
-		readers[m.MemberID] = humanize.Name(cmp.Or(m.ClientID, m.MemberID)) + " (" + humanize.Host(m.ClientHost) + ")"
-	}
+	owners := ownerNames(g)
 	rows := [][]string{bold(t, []string{"PARTITION", "COMMITTED", "END", "LAG", "AGE", "MEMBER", "STATE"})}
 	for i := range g.Lag.Partitions {
-		p, reader := &g.Lag.Partitions[i], "-"
-		if n := len(p.Members); n == 1 {
-			reader = readers[p.Members[0]]
-		} else if n > 1 {
-			reader = humanize.Count(n, "member")
-		}
+		p := &g.Lag.Partitions[i]
 		rows = append(rows, []string{
 			humanize.Name(p.Topic) + " " + strconv.Itoa(int(p.Partition)), number(&p.CommittedOffset), number(p.EndOffset),
 			number(p.Messages),
-			age(&p.Lag, false), reader, outlook(t, &p.Lag),
+			age(&p.Lag, false), ownerCell(owners, p), outlook(t, &p.Lag),
 		})
 	}
 	t.Printf("\n")

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -14,9 +15,12 @@ type Past struct {
 	Since api.Time      `json:"since,omitzero"`
 	Until api.Time      `json:"until"`
 	Lag   []api.LagSpan `json:"lag"`
+
+	// answered is the ID of the incident whose diagnosis the answer has printed.
+	answered string
 }
 
-// past prints the worst incident of the period, and the lag.
+// past prints the answer for the period: its worst incident, and the lag.
 func (e *Explanation) past(t *display.Text) {
 	p, group := e.Past, humanize.Name(e.Group)
 	when := e.Selection
@@ -24,39 +28,86 @@ func (e *Explanation) past(t *display.Text) {
 		when = "at " + t.Second(int64(p.Until))
 	}
 	isAfterData := !t.End.IsZero() && t.End.UnixMilli() < int64(p.Since)
+	logEnd := ""
 	if isAfterData {
-		t.Printf("The log ends at %s.\n", t.Second(t.End.UnixMilli()))
+		logEnd = "The log ends at " + t.Second(t.End.UnixMilli()) + "."
 	}
-	switch i := e.WorstPastIncident(); {
+	i := e.WorstPastIncident()
+	var story pastStory
+	switch {
 	case i != nil:
+		story = p.storyOf(t, i)
 		had := "had"
 		if isAfterData || !i.Ongoing && i.KnownUntil() < p.Since {
-			had = "may still have had"
+			story.state, had = "unknown", "may still have had"
 		}
-		title, story := "a "+incidentTitle(t, i), "At its peak: "+humanize.Escape(i.Finding.Summary)
-		if isInstant := p.Since == p.Until; isInstant && len(i.Phases) > 0 {
-			phase, until := i.PhaseAt(p.Until)
-			// A phase that only repeats the peak would add figures from a third time.
-			if !resembles(i, phase, peakOf(i)) {
-				story = datedSummary(t, i, phase, until)
-			}
-			switch {
-			case p.Until < phase.At:
-				title, story = "an incident", fmt.Sprintf("It was detected only at %s. %s", t.Second(int64(phase.At)), story)
-			case phase.Severity != i.Severity:
-				title, story = "an incident", fmt.Sprintf("Its severity then was %s. %s", humanize.Name(phase.Severity), story)
-			}
-		}
-		t.Printf("%s %s %s %s. %s.\n", group, had, title, when, story)
+		story.what = shortanswer.Join(fmt.Sprintf("%s %s %s %s.", group, had, story.title, when), story.remark)
 	case len(p.Lag) > 0:
-		t.Printf("No incident of %s is recorded %s.\n", group, when)
+		story.state, story.what = "info", fmt.Sprintf("No incident of %s is recorded %s.", group, when)
 	default:
-		t.Printf("Neither an incident nor the lag of %s is recorded %s, so its health then is not known.\n", group, when)
+		story.state = "unknown"
+		story.what = fmt.Sprintf("Neither an incident nor the lag of %s is recorded %s, so its health then is not known.", group, when)
 	}
-	var out rows
-	out.add("lag", api.DescribeLag(p.Lag, p.Since, p.Until, t.Second)...)
-	t.Printf("\n%s   %s\n", t.Bold(group), when)
-	t.Fit("  ", out)
+	headline(t, story.state, shortanswer.Join(logEnd, story.what))
+	out := parts{t: t}
+	out.add("Lag", api.DescribeLag(p.Lag, p.Since, p.Until, t.Second)...)
+	out.add("Then", story.phase)
+	if r := e.Workload; i != nil && r != nil && r.Cause != nil { // the incident was diagnosed without the pods
+		out.add("Where", "In the application: "+r.Title()+".")
+		out.add("Why", r.Cause.Why)
+		out.add("Next", r.Cause.Next)
+		out.command(r.Cause.Command)
+		return
+	}
+	if i == nil || story.phase != "" {
+		return
+	}
+	p.answered = i.ID
+	a := i.Answer()
+	out.add("Peak", humanize.Escape(a.What)+".")
+	out.add("Where", humanize.Escape(a.Where))
+	out.add("Why", humanize.Escape(a.Why))
+	out.add("Next", humanize.Escape(a.Next))
+	out.command(humanize.Escape(a.Command))
+	out.add("Note", e.peakNote())
+}
+
+// pastStory words an incident for a past period.
+type pastStory struct {
+	state, what string
+	// title is a noun phrase for the incident, and remark a sentence that qualifies it or "".
+	title, remark string
+	// phase is the diagnosis at the time, or "" if the incident's peak has the same explanation.
+	phase string
+}
+
+func (p *Past) storyOf(t *display.Text, i *api.Incident) pastStory {
+	s := pastStory{state: humanize.Name(i.Severity), title: "a " + humanize.Name(i.Severity) + " incident"}
+	if isInstant := p.Since == p.Until; !isInstant || len(i.Phases) == 0 {
+		return s
+	}
+	phase, until := i.PhaseAt(p.Until)
+	s.state = humanize.Name(phase.Severity)
+	// A phase that only repeats the peak would add figures from a third time.
+	if !resembles(i, phase, peakOf(i)) {
+		s.phase = datedSummary(t, i, phase, until) + "."
+	}
+	switch {
+	case p.Until < phase.At:
+		s.title, s.remark = "an incident", "It was detected only at "+t.Second(int64(phase.At))+"."
+	case phase.Severity != i.Severity:
+		s.title, s.remark = "an incident", "Its peak severity was "+humanize.Name(i.Severity)+"."
+	}
+	return s
+}
+
+// peakNote qualifies the diagnosis of a past incident.
+func (e *Explanation) peakNote() string {
+	note := "Figures and ages are from the incident's peak."
+	if e.Workload != nil && e.Workload.Cause != nil {
+		note += " That diagnosis was made without the pods."
+	}
+	return note
 }
 
 // datedSummary returns the summary of a phase that ended at until. That is its latest summary, because the diagnosis that ended

@@ -40,15 +40,6 @@ func memberCount(g *api.Group) string {
 	return strconv.Itoa(len(g.Members))
 }
 
-// polledHead prints the first line of a polled group's description.
-func polledHead(t *display.Text, g *api.Group, coordinator string) {
-	t.Printf("%s   %s group   %s   ", t.Bold(humanize.Name(g.Group)), humanize.Name(g.Type), coordinator)
-	if g.Epoch >= 0 {
-		t.Printf("epoch %d   ", g.Epoch)
-	}
-	t.Printf("%s, %s (polled)\n", state(t, g.State), membersText(g))
-}
-
 func membersText(g *api.Group) string {
 	if !membersKnown(g) {
 		return "members not known"

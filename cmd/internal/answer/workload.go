@@ -52,7 +52,7 @@ func (e *Explanation) workload(t *display.Text) {
 	if r == nil {
 		return
 	}
-	t.Printf("\n%s\n", t.Bold("pods"))
+	t.Printf("\n%s\n", t.Bold("Pods"))
 	p := parts{t: t, begun: true}
 	if r.NotUsed != "" {
 		p.add("Note", "Not used: "+r.NotUsed+".")
@@ -60,9 +60,9 @@ func (e *Explanation) workload(t *display.Text) {
 	}
 	p.add("Owner", r.Title()+", "+r.Found())
 	if r.Cause != nil {
-		p.add("Why", r.Cause.Why)
+		p.addNew("Why", r.Cause.Why)
 	}
-	p.add("Now", r.State)
+	p.addNew("Now", r.State)
 	p.add("Note", r.Notes...)
 	var pods, events [][]string
 	for _, pod := range r.Pods {

@@ -49,6 +49,24 @@ func (c *Client) Lag(ctx context.Context, which Past) ([]api.LagSpan, error) {
 	return api.JoinLagSpans(lists...), err
 }
 
+// Rates returns a group's traffic during about the last hour, oldest first, from the server that has measured the most of it.
+func (c *Client) Rates(ctx context.Context, group string) (longest []api.RateSpan, err error) {
+	q := url.Values{"group": {group}, "detail": {"true"}}
+	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.LagDetail, error) {
+		var h api.LagHistory
+		if _, err := c.get(ctx, s, "/lag", q, &h); !isNotFound(err) { // earlier releases record no lag
+			return h.Detail, err
+		}
+		return nil, nil
+	}))
+	for _, detail := range all {
+		if detail != nil && len(detail.Rates) > len(longest) {
+			longest = detail.Rates
+		}
+	}
+	return longest, err
+}
+
 // Report returns the report of the server that reaches the most peers, because texts cannot be merged.
 func (c *Client) Report(ctx context.Context, which Past) (best *api.Report, err error) {
 	if err := c.checkSameCluster(ctx); err != nil {

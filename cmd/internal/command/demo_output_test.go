@@ -45,9 +45,9 @@ func TestDemoOutput(t *testing.T) {
 	}
 
 	assert.Regexp(t, `mailer .* Stable +2\n`, runLine("groups --server "+address).stdout)
-	assert.Contains(t, runLine("explain mailer --at 6m30s --server "+address).stdout, "It was detected only at ")
+	assert.Contains(t, unwrapped(runLine("explain mailer --at 6m30s --server "+address).stdout), "It was detected only at ")
 	late := runArgsAt(time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC), strings.Fields("explain mailer --at 2099-01-01 --server "+address)).stdout
-	assert.Regexp(t, `^The log ends at .*\nmailer may still have had`, late)
+	assert.Regexp(t, `^UNKNOWN The log ends at .* mailer may still have had`, unwrapped(late))
 	var payments api.Rebalances
 	getJSON(t, address+"/v1/groups/payments/rebalances", &payments)
 	last := payments.Rebalances[0]

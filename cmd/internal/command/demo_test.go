@@ -116,7 +116,7 @@ func TestRecordedDiagnoses(t *testing.T) {
 		}
 	}
 	require.Equal(t, map[string]string{"mailer": "stuck", "archive": "fallingBehind"}, problems)
-	require.Regexp(t, `(?s)warning incident .* lasted .*quota.* recovered`, runLine("explain archive -o wide --server "+address).stdout)
+	require.Regexp(t, `Before .*archive was .* for .*quota`, runLine("explain archive -o wide --server "+address).stdout)
 	require.Contains(t, runLine("advise --server "+address).stdout, "Use static membership")
 	require.Contains(t, runLine("explain reports --server "+address).stdout, "Why    3 members restarted")
 }

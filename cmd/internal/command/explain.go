@@ -39,8 +39,7 @@ func explainCommand(out *display.Output) *cobra.Command {
 		Use:   "explain {GROUP|--broker ID|--topic NAME|--cluster|--all}",
 		Short: "Explain what is wrong with a group, a broker, a topic or the cluster",
 		Long: `explain answers on one screen what is wrong with a group, how much is waiting, where the fault lies, why, and what to
-do next. If nothing is wrong, it explains the last rebalance. -o wide shows every finding with its evidence, the incidents,
-and the details of the last rebalance.
+do next. If nothing is wrong, it explains the last rebalance. -o wide adds the evidence and the suspects.
 
 --broker, --topic and --cluster answer the same questions about those subjects, with the groups that are affected.
 
@@ -284,6 +283,12 @@ func (f *explainFlags) explain(
 	}
 	e.Unanswered = e.Now == nil && e.Partial()
 	e.SetAnswer(a.clock(out))
+	showsEvidence := !e.Detailed && !f.watch && (out.Wide() || !out.IsText())
+	if lead := e.Diagnosis.Problem(); lead != nil && showsEvidence {
+		if e.Onset, err = queryOnset(ctx, a, e.Now, lead, a.now(out)); err != nil { // the answer is still of use
+			a.notes = append(a.notes, "the changes near the onset are not known: "+err.Error())
+		}
+	}
 	if e.Now != nil && len(e.NotCurrent) == 0 && len(e.Rebalances) == 0 && f.epoch > e.Now.Epoch &&
 		(e.Now.Polled == nil || e.Now.Epoch >= 0) {
 		return nil, cli.Errorf(cli.NotFound, "group %s has not reached epoch %d; its current epoch is %d",

@@ -33,7 +33,7 @@ func TestGroupsAreSelectedInLogFiles(t *testing.T) {
 	require.Regexp(t, `mailer .* team=post\n`, run("groups", "--kind=crashLoop", "--severity=warning", "--label=team=post"))
 	require.Contains(t, run("groups", "--label=team=shop"), "no groups")
 	require.Contains(t, run("groups", "--kind=crashlop"), "groups: --kind: \"crashlop\" is not a kind of finding; did you mean crashLoop?")
-	require.Regexp(t, `labels +team=post\n +objective +time lag of at most 5 min\n`, run("explain", "mailer", "-o", "wide"))
+	require.Regexp(t, `(?s)Labels team=post\n.*Rules +The objective is a time lag of at most 5 min`, run("explain", "mailer", "-o", "wide"))
 	require.Contains(t, run("explain", "mailer"), "Labels team=post")
 	require.Contains(t, run("status"), "[team=post]")
 

@@ -93,9 +93,9 @@ func TestIncidents(t *testing.T) {
 		now := c.Now().UnixMilli()
 		c.View().LagArchive.Add("payments", lagarchive.Span{From: now - 8_600_000, Until: now - 7_000_000, Messages: 900, Age: 60_000})
 		text := output("explain payments --at 8500s", current)
-		require.Regexp(t, `(?s)^payments had a warning incident at .*offset\s+9000.*up to 900 messages and 1 min`, text)
+		require.Regexp(t, `(?s)^WARNING  payments had a warning incident at .*Lag +up to 900 messages and 1 min.*Peak .*offset\s+9000`, text)
 		require.NotContains(t, text, "critical")
-		require.Regexp(t, `(?s)^No incident of payments.*offset 9000`, output("explain payments --at 7500s", current))
+		require.Regexp(t, `(?s)^INFO  No incident of payments.*offset 9000`, output("explain payments --at 7500s", current))
 		require.Regexp(t, `health\s+then\s+is\s+not\s+known`, output("explain payments --at 1h", current))
 		require.Contains(t, output("explain payments --since 3h --until 1h", current), "not recorded between")
 		require.Contains(t, output("explain job --at 6500s", current), "the group was deleted")
@@ -120,11 +120,11 @@ func TestIncidents(t *testing.T) {
 			Peak: incident.Finding{Kind: "rebalanceStorm", Severity: "warning", Summary: "billing storms"}, Phases: make([]incident.Phase, 1),
 		})
 		for flags, want := range map[string]string{
-			"--at 199950s": "billing hangs", "--at 199800s": "Last diagnosis before .*: billing hangs", "--at 199050s": "At its peak: billing is dead",
-			"--at 199010s": "severity then was warning. As of .*: billing restarts",
+			"--at 199950s": "billing hangs", "--at 199800s": "Last diagnosis before .*: billing hangs", "--at 199050s": "^CRITICAL .* Peak billing is dead",
+			"--at 199010s": "^WARNING .* peak severity was critical.* Then As of .*: billing restarts",
 		} {
-			firstLine, _, _ := strings.Cut(output("explain billing "+flags, current), "\n")
-			require.Regexp(t, want, firstLine, flags)
+			answer, _, _ := strings.Cut(output("explain billing "+flags, current), " incident   began")
+			require.Regexp(t, want, unwrapped(answer), flags)
 		}
 		require.Contains(t, output("report billing", current), "billing had no consumers, and was stalled during an incident of 16 min 40 s", "it hung for the first 5 min")
 	})

@@ -61,7 +61,7 @@ func TestMCPSpansTargets(t *testing.T) {
 	for _, c := range []struct{ tool, arguments, text, structured string }{
 		{"status", `{}`, `prod +critical`, `"complete":false.*"health":"critical"`},
 		{"status", `{"target":"prod","detail":true}`, `SIDECAR +HOST`, `"complete":true.*"attention"`},
-		{"explain", `{"group":"mailer"}`, `== prod ==\n.*mailer`, `"group":"mailer".*"target":"prod"`},
+		{"explain", `{"group":"mailer"}`, `== prod ==\n.*mailer.*\nEvidence\n.*the onset.*\nPartitions\n`, `"group":"mailer".*"onset":.*"target":"prod"`},
 		{"incidents", `{}`, `mailer +critical`, `"ongoing":true.*"target":"prod"`},
 		{"report", `{"target":"prod"}`, `mailer`, `^$`},
 		{"topics", `{"target":"prod"}`, `orders-eu`, `"name":"orders-eu"`},

@@ -30,5 +30,5 @@ func TestLateHeartbeatIsNotASlowRevocation(t *testing.T) {
 func TestLongRestartGetsNoStaticMembership(t *testing.T) {
 	o := runArgs([]string{"advise", "shop-service", "--offsets-dir", extractLogs(t, "testdata/two-listeners.zip")})
 	require.Zero(t, o.code, o.stderr)
-	require.Contains(t, o.stdout, "3 rebalances in 1 group in the available history: the logs show no setting that would have helped")
+	require.Contains(t, unwrapped(o.stdout), "3 rebalances in 1 group in the available history: the logs show no setting that would have helped")
 }

@@ -50,6 +50,7 @@ type querier interface {
 	Topic(ctx context.Context, name string) (*api.OneTopic, error)
 	Diagnosis(ctx context.Context, id subject.ID) (*api.SubjectDiagnosis, error)
 	Lag(ctx context.Context, which ask.Past) ([]api.LagSpan, error)
+	Rates(ctx context.Context, group string) ([]api.RateSpan, error)
 	Report(ctx context.Context, which ask.Past) (*api.Report, error)
 	UseBrokerLog(log *api.BrokerLog) error
 	UseApplicationFacts(client *api.ClientFacts, pods *api.PodFacts) error

@@ -102,9 +102,12 @@ func (s *Server) addTools(to *mcp.Server) {
 		func(in statusInput) call { return in.spanning("status", in.Detail) })
 	addTool(s, to, "explain", "Explain what is wrong with a consumer group, why, and what to do next, now or in the past. "+
 		"With broker or topic instead of group, or with none of them for the whole cluster, it explains their current state. "+
-		"Set detail for the evidence, partitions and history. With several targets, omit the target to find the group in any of them.",
+		"For a group's present state, one call returns all evidence: scope, changes, attempts, commits and traffic per partition, "+
+		"and the application's log if the user has offered it. Weigh those facts yourself, because suspects are only guesses. "+
+		"With several targets, omit the target to find the group in any of them.",
 		func(in explainInput) call {
-			c := in.spanning("explain", in.Detail).with("group", in.Group).with("at", in.At).in(in.Period)
+			isAboutGroupNow := in.Group != "" && in.At == "" && in.Period == Period{}
+			c := in.spanning("explain", in.Detail || isAboutGroupNow).with("group", in.Group).with("at", in.At).in(in.Period)
 			if in.Broker != nil {
 				c = c.with("broker", fmt.Sprint(*in.Broker))
 			}

@@ -219,6 +219,9 @@ func (f *Files) IncidentList(ctx context.Context, which ask.Incidents) (*api.Inc
 // Lag returns no spans, because the files lack the log end offsets.
 func (f *Files) Lag(context.Context, ask.Past) ([]api.LagSpan, error) { return []api.LagSpan{}, nil }
 
+// Rates returns nothing, because files have no log end offsets.
+func (f *Files) Rates(context.Context, string) ([]api.RateSpan, error) { return nil, nil }
+
 // Report returns the report on an incident or a period.
 func (f *Files) Report(ctx context.Context, which ask.Past) (*api.Report, error) {
 	r, err := f.client.Report(ctx, which)

@@ -60,10 +60,14 @@ func Movable(n int, protocolType string) string {
 	return humanize.Count(n, noun)
 }
 
-// GroupLines holds the text that describes a group's current state. Each field is a list of lines, and may be empty.
+// GroupLines holds the text that describes a group's current state. Each field may be empty.
 type GroupLines struct {
 	Findings     []LabeledLine
 	Lag, Verdict []string
+	// PartitionNotes holds the lines of Lag that qualify particular partitions.
+	PartitionNotes []string
+	// Usually and NotVisible repeat the lines of Findings about the baseline, and about what the brokers cannot show.
+	Usually, NotVisible string
 }
 
 // LabeledLine is a line of text with the label that commands print next to it.

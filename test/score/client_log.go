@@ -49,16 +49,20 @@ func writeClientFiles(t *testing.T, recorded map[string][]byte, runs []Run) *cli
 	for name, content := range recorded {
 		require.NoError(t, os.WriteFile(filepath.Join(c.dir, "stamped-"+name), content, 0o644))
 		if strings.HasSuffix(name, ".log") {
-			var own []byte
-			for line := range bytes.Lines(content) {
-				_, line, _ = bytes.Cut(line, []byte(" "))
-				own = append(own, line...)
-			}
-			content = own
+			content = withoutStamps(content)
 		}
 		require.NoError(t, os.WriteFile(filepath.Join(c.dir, name), content, 0o644))
 	}
 	return c
+}
+
+// withoutStamps returns the application's own output, given a recorded log.
+func withoutStamps(log []byte) (own []byte) {
+	for line := range bytes.Lines(log) {
+		_, line, _ = bytes.Cut(line, []byte(" "))
+		own = append(own, line...)
+	}
+	return own
 }
 
 // flags returns the flags with which a mode explains a group. The paths are relative to c.dir.

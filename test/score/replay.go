@@ -109,6 +109,8 @@ type replay struct {
 	explains     bool
 	explainFlags []string
 	clientFiles  *clientFiles // nil unless the mode reads them
+	// onQuestion, if not nil, is called when the user of a group asks.
+	onQuestion func(t *testing.T, client *http.Client, group string)
 	// subjectOf holds each Truth.Subject by group ID. If there is any, the incidents are listed at the end.
 	subjectOf map[string]Subject
 	// subjects receives the samples of the brokers, the topics and the cluster, unless it is nil.
@@ -448,6 +450,9 @@ func (m *replay) ask(t *testing.T, o *observation, client *http.Client, id strin
 	get(t, client, "/v1/groups/"+url.PathEscape(id)+"/rebalances?last=100", &o.rebalances)
 	if subject, has := m.subjectOf[id]; has {
 		o.aboutSubject = diagnose(t, client, subject)
+	}
+	if m.onQuestion != nil {
+		m.onQuestion(t, client, id)
 	}
 	if m.explains {
 		o.explanation = runExplain(t, client, id, "", m.explainFlags)

@@ -44,8 +44,9 @@ func explainSubject(t *testing.T, client *http.Client, s Subject, flags []string
 	return fmt.Appendf(nil, "\n$ kraftside %s\n%s", strings.Join(args, " "), runQuery(t, client, "", args[0], args[1:]...))
 }
 
-func runQuery(t *testing.T, client *http.Client, dir, command string, flags ...string) []byte {
-	server := httptest.NewServer(&httputil.ReverseProxy{
+// serveOnLoopback makes a simulated sidecar available to other processes.
+func serveOnLoopback(t *testing.T, client *http.Client) *httptest.Server {
+	return httptest.NewServer(&httputil.ReverseProxy{
 		Transport: client.Transport,
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(&url.URL{Scheme: "http", Host: apiAddress})
@@ -60,6 +61,10 @@ func runQuery(t *testing.T, client *http.Client, dir, command string, flags ...s
 			return nil
 		},
 	})
+}
+
+func runQuery(t *testing.T, client *http.Client, dir, command string, flags ...string) []byte {
+	server := serveOnLoopback(t, client)
 	defer server.Close()
 	args := append([]string{command, "--utc", "--server", server.URL}, flags...)
 	explain := exec.Command(kraftsidebin.Path(t), args...)

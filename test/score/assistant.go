@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -129,6 +130,8 @@ func callExplainTool(t *testing.T, client *http.Client, group, dir string) (text
 	return response.Result.Content[0].Text, len(files) > 0
 }
 
+var numberedName = regexp.MustCompile(`^(.+)-(\d+)$`)
+
 // aliases returns neutral names for a group, for its topics and members, and for the recording's other groups.
 func aliases(t *testing.T, client *http.Client, group string, runs []Run) map[string]string {
 	all, counts := map[string]string{group: "app"}, make(map[string]int)
@@ -141,7 +144,14 @@ func aliases(t *testing.T, client *http.Client, group string, runs []Run) map[st
 		}
 	}
 	addMember := func(clientID string, instanceID *string) {
-		add("client", clientID)
+		numbered := numberedName.FindStringSubmatch(clientID)
+		if looksLikePartition := numbered != nil && all[numbered[1]] != ""; !looksLikePartition {
+			add("client", clientID)
+		} else { // only its context tells it from that partition
+			for _, form := range []string{"%s (", "%s-", "client %s", "clientId=%s"} {
+				all[fmt.Sprintf(form, clientID)] = fmt.Sprintf(form, "worker"+numbered[2])
+			}
+		}
 		if instanceID != nil {
 			add("instance", *instanceID)
 		}

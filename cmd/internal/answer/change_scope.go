@@ -92,6 +92,6 @@ func (s *ChangeScope) isPossible(cause string) bool {
 // isOfSetup reports whether a change happens only once, in a batch that gives a new cluster its initial settings.
 func isOfSetup(c api.MetadataChange) bool {
 	createsOffsetsTopic := c.Kind == "topicCreated" && c.Topic != nil && *c.Topic == kafka.OffsetsTopic
-	formatsCluster := c.Kind == "featureChanged" && c.Name == "metadata.version" && len(c.Before) == 0
-	return createsOffsetsTopic || formatsCluster
+	isAlwaysSet := c.Kind == "votersChanged" || c.Kind == "featureChanged" && c.Name == "metadata.version"
+	return createsOffsetsTopic || isAlwaysSet && len(c.Before) == 0
 }

@@ -206,7 +206,8 @@ func (e *Explanation) logPatterns(p *parts) {
 	label, shown := "Lines", 0
 	for i := range log.Patterns {
 		pattern := &log.Patterns[i]
-		if pattern.IsQuoted || shown == maxShown {
+		isInAnswer := pattern.Line != "" && p.hasSaid("> "+pattern.Line)
+		if pattern.IsQuoted || isInAnswer || shown == maxShown {
 			continue
 		}
 		p.add(label, describePattern(clock, pattern, log)+map[bool]string{true: ":", false: "."}[log.HasText])
@@ -310,6 +311,7 @@ func (e *Explanation) clientLog(t *display.Text) {
 	case len(log.Quotes) > 0 || !log.HasLog:
 	case log.Older != nil:
 		p.addNewQuote("Log", describeOlder(t.Clock, log), log.Older.Lines...)
+	case e.Answer != nil && e.Answer.Log != "" && p.hasSaid(e.Answer.Log):
 	case log.HasProblem:
 		p.add("Log", "Nothing in it is linked to a problem of the group. That excludes nothing.")
 	default:

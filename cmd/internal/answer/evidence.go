@@ -140,7 +140,7 @@ func (e *Explanation) phases(t *display.Text) (lines []string) {
 		i := &e.Incidents[at]
 		var steps []string
 		for _, p := range slices.CompactFunc(slices.Clone(i.Phases), func(a, b api.IncidentPhase) bool { return a.Kind == b.Kind }) {
-			steps = append(steps, kindText(p.Kind)+" from "+timeOfDay(t, p.At))
+			steps = append(steps, kindText(p.Kind)+" seen at "+timeOfDay(t, p.At))
 		}
 		if i.Ongoing && len(steps) > 1 {
 			lines = append(lines, strings.Join(steps, ", "))

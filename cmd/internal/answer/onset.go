@@ -94,9 +94,13 @@ func (o *Onset) AddOffsetEvents(all []api.OffsetEvent) {
 	o.addNearest(events, maxOnsetOffsetEvents)
 }
 
-// AddRebalances adds the group's rebalances with their first causes.
-func (o *Onset) AddRebalances(all []api.Rebalance) {
+// AddRebalances adds the group's rebalances with their first causes. f is its leading problem.
+func (o *Onset) AddRebalances(all []api.Rebalance, f *api.Finding) {
 	const maxCauses = 2
+	limit := maxOnsetRebalances
+	if f.Comparison != nil && len(f.Comparison.Attempts) > 1 { // the attempts show the members' turnover
+		limit = 1
+	}
 	var events []OnsetEvent
 	for _, r := range slices.Backward(all) {
 		var causes []string
@@ -106,7 +110,7 @@ func (o *Onset) AddRebalances(all []api.Rebalance) {
 		why := strings.Join(humanize.Limit(slices.Compact(causes), maxCauses), "; ")
 		events = append(events, OnsetEvent{r.StartedAt, "rebalance: " + cmp.Or(why, "the cause is not known yet")})
 	}
-	o.addNearest(events, maxOnsetRebalances)
+	o.addNearest(events, limit)
 }
 
 func qualified(summary, confidence string) string {

@@ -44,7 +44,7 @@ func queryOnset(ctx context.Context, a querier, g *api.Group, f *api.Finding, no
 	if err != nil {
 		return nil, err
 	}
-	o.AddRebalances(rebalances.Rebalances)
+	o.AddRebalances(rebalances.Rebalances, f)
 	rates, err := a.Rates(ctx, g.Group)
 	if err != nil {
 		return nil, err

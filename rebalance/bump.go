@@ -122,6 +122,7 @@ func (e *Explainer) bump(p *Partition, op *operation) *bump {
 		shard: p.shard, log: p, b: b, n: n,
 	}
 	x.extract()
+	x.noteLastAdvances()
 	if p.missedSince(op.timestamp - 1) {
 		b.Residual = nil // the operation may have lost the record of its real cause
 	}

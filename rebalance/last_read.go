@@ -45,16 +45,35 @@ func (x *extractor) groupCommit() int64 {
 	return x.committed
 }
 
-// commitTimes returns the last commit time, in Unix milliseconds, for each partition that a member consumes. It does
-// not resolve topic names through the metadata log, which may not have been read that far.
+// commitTimes returns the last commit time, in Unix milliseconds, for each partition that a member consumes.
 func (x *extractor) commitTimes(m *groups.Member) (times []int64) {
-	if m.Classic == nil { // a classic assignment has no topic IDs
-		for o := range x.shard.OffsetsOf(x.op.group, m.Assigned) {
-			times = append(times, o.CommitTimestamp)
+	x.eachOffset(m, func(committedAt, _ int64) { times = append(times, committedAt) })
+	return times
+}
+
+// noteLastAdvances sets Member.AdvancedAt, because the members that follow overwrite the commits.
+func (x *extractor) noteLastAdvances() {
+	for _, m := range x.diff.left {
+		var last int64
+		x.eachOffset(m, func(_, advancedAt int64) { last = max(last, advancedAt) })
+		if i, found := x.n.findMember(m.ID); found && last > 0 {
+			x.n.Members[i].AdvancedAt = last + x.log.behind
 		}
 	}
-	if len(times) > 0 {
-		return times
+}
+
+// eachOffset visits the partitions that a member consumes, with the times of their last commit and their last new offset. Both are 0
+// without a commit. It does not resolve topic names through the metadata log, which may not have been read that far.
+func (x *extractor) eachOffset(m *groups.Member, visit func(committedAt, advancedAt int64)) {
+	isVisited := false
+	if m.Classic == nil { // a classic assignment has no topic IDs
+		for o := range x.shard.OffsetsOf(x.op.group, m.Assigned) {
+			visit(o.CommitTimestamp, o.UnchangedSince)
+			isVisited = true
+		}
+	}
+	if isVisited {
+		return
 	}
 	for _, t := range consumedBy(m) {
 		topics := []string{t.Topic}
@@ -66,14 +85,12 @@ func (x *extractor) commitTimes(m *groups.Member) (times []int64) {
 		case t.Topic == "":
 			continue
 		}
-		times = slices.Grow(times, len(topics)*len(t.Partitions))
 		for _, topic := range topics {
 			for _, partition := range t.Partitions {
-				times = append(times, x.shard.CommittedAt(x.op.group, topic, partition))
+				visit(x.shard.CommittedAt(x.op.group, topic, partition), x.shard.AdvancedAt(x.op.group, topic, partition))
 			}
 		}
 	}
-	return times
 }
 
 // resumedAt returns the latest time, in Unix milliseconds, at which consumption of any of the given partitions resumed

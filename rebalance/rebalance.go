@@ -239,6 +239,9 @@ type Member struct {
 	// Joined and Left are set if the bump added or removed the member.
 	Joined bool `cbor:"Joined"`
 	Left   bool `cbor:"Left"`
+	// AdvancedAt is set for a member that left. It is when a new offset was last committed in any of its partitions, possibly by
+	// an earlier owner, in Unix milliseconds. It is 0 if that is unknown.
+	AdvancedAt int64 `cbor:"AdvancedAt,omitempty"`
 	// WaitedFor lists the members that still owned partitions in this member's target assignment, as last observed
 	// while it was waiting.
 	WaitedFor []Wait `cbor:"WaitedFor"`

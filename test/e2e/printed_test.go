@@ -48,6 +48,7 @@ func TestPrintedCommands(t *testing.T) {
 	t.Run("configs", s.testConfigs)
 	t.Run("quotas", s.testQuotas)
 	t.Run("DescribeProducers", s.testDescribeProducers)
+	t.Run("ShowMessages", s.testShowMessages)
 	t.Run("ListUnderMinISR", s.testListUnderMinISR)
 	t.Run("feature downgrade", s.testFeatureDowngrade) // last, because it disables two group types
 }
@@ -308,6 +309,27 @@ func (s *commandStage) testDescribeProducers(t *testing.T) {
 	// The first column is the producer ID, and the last is the offset at which its transaction starts.
 	require.Regexp(t, fmt.Sprintf(`(?m)^%d\s.*\s10\s*$`, record.ProducerID), s.do(t, kafkacmd.DescribeProducers("-returns", 1)))
 	require.Contains(t, s.do(t, kafkacmd.DescribeProducers(kafka.OffsetsTopic, 0)), "CurrentTransactionStartOffset")
+}
+
+// testShowMessages passes an application's own properties, with which the tool must not commit an offset.
+func (s *commandStage) testShowMessages(t *testing.T) {
+	var offset int64
+	for _, value := range []string{"before", "poison", "after"} {
+		record := &kgo.Record{Topic: "-retired", Partition: 1, Value: []byte(value)}
+		require.NoError(t, s.client.ProduceSync(within(t), record).FirstErr())
+		offset = record.Offset - 1
+	}
+	properties, err := os.ReadFile(filepath.Join(s.Dir, s.to.ConfigFile))
+	require.NoError(t, err)
+	to := kafkacmd.Connection{Bootstrap: s.to.Bootstrap, ConfigFile: "application.properties"}
+	properties = append(properties, "group.id=shop\nenable.auto.commit=true\n"...)
+	require.NoError(t, os.WriteFile(filepath.Join(s.Dir, to.ConfigFile), properties, 0o600))
+
+	output := s.Run(t, kafkacmd.ShowMessages("-retired", 1, offset, 1).Line(to))
+	require.Regexp(t, `(?m)^poison$`, output)
+	require.NotRegexp(t, `(?m)^(before|after)$`, output)
+	committed, _ := s.admin.FetchOffsets(within(t), "shop") // newer brokers report that the group does not exist
+	require.Empty(t, committed)
 }
 
 // testListUnderMinISR also covers the line that is printed if no broker address is known.

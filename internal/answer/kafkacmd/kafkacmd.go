@@ -31,6 +31,8 @@ const AdminProperties = "admin.properties"
 // Command is an invocation without its connection flags. The zero value is no command.
 type Command struct {
 	prepare, tool, args string
+	// configFlag replaces --command-config, which some tools lack before Kafka 4.2.
+	configFlag string
 	// StrimziResource is the kind of resource from which Strimzi's operators would revert the command's change, or "".
 	StrimziResource string
 }
@@ -45,7 +47,7 @@ func (c Command) Line(to Connection) string {
 		line = c.prepare + c.tool + " " + option("bootstrap-server", to.Bootstrap)
 	}
 	if to.ConfigFile != "" {
-		line += " " + option("command-config", to.ConfigFile)
+		line += " " + option(cmp.Or(c.configFlag, "command-config"), to.ConfigFile)
 	}
 	return line + " " + c.args
 }
@@ -158,6 +160,16 @@ func DeleteTopicConfigs(names, topics []string) Command {
 // DescribeProducers lists a partition's producers, with the start of their open transactions.
 func DescribeProducers(topic string, partition int32) Command {
 	return Command{tool: "kafka-transactions.sh", args: fmt.Sprintf("describe-producers %s --partition %d", option("topic", topic), partition)}
+}
+
+// ShowMessages prints a number of messages from an offset on. It turns off commits, because the reader's client properties may have
+// the group.id of the application, whose messages it would then skip.
+func ShowMessages(topic string, partition int32, offset int64, count int) Command {
+	return Command{
+		tool: "kafka-console-consumer.sh", configFlag: "consumer.config",
+		args: fmt.Sprintf("%s --partition %d --offset %d --max-messages %d --consumer-property enable.auto.commit=false",
+			option("topic", topic), partition, offset, count),
+	}
 }
 
 // ListUnderMinISR lists the partitions that have fewer in-sync replicas than min.insync.replicas.

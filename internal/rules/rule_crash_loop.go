@@ -86,6 +86,20 @@ func (d *diagnosis) checkCrashLoop() {
 		f.Severity = Critical
 	}
 	d.add(f, describeCrashLoop(d.ID, loop))
+	d.distrustPace()
+}
+
+// distrustPace marks the partitions with old messages as behind. Members that run only between crashes commit at regular intervals,
+// which passes for a habit.
+func (d *diagnosis) distrustPace() {
+	if d.lag == nil || d.lag.State != lag.Stalled {
+		return
+	}
+	for p := range d.lagging {
+		if p.State == lag.KeepsUp && p.Age.Least >= stallWarning && d.designedDelay(p) == 0 {
+			p.State, d.isRevised = lag.Behind, true
+		}
+	}
 }
 
 // hasStoppedLeaving reports whether a partition's owners have stopped leaving, given at least crashLoopDepartures departures, newest

@@ -64,6 +64,9 @@ func (d *diagnosis) departuresByClient() (all []evictions) {
 			all = append(all, evictions{Client: left.Member, Last: left.At})
 		}
 		e := &all[index[client]]
+		if e.First == left.At { // several members can have one client ID and host, and dropping out together is one event
+			continue
+		}
 		e.Departures, e.First = e.Departures+1, left.At
 		if left.Stall() != 0 || left.Tied {
 			e.Timeouts++

@@ -131,15 +131,17 @@ func (d *diagnosis) backlogOf(f *Finding) (messages, age int64) {
 
 // describeSuspects returns the reason for a finding without a supported cause.
 func describeSuspects(kind Kind, named []judgment) (why shortanswer.Parts) {
-	priority := shortanswer.BestGuess
-	for _, j := range named {
-		if j.Name != string(kind) {
-			why.Add(shortanswer.Suspect, priority, j.Title)
-			priority = shortanswer.OtherGuess
+	named = slices.DeleteFunc(slices.Clone(named), func(j judgment) bool { return j.Name == string(kind) })
+	for i, j := range named {
+		// A notification that named only one of several equal suspects would point to it.
+		priority := shortanswer.OtherGuess
+		if i == 0 || j.fit > neutral && j.fit == named[0].fit {
+			priority = shortanswer.BestGuess
 		}
+		why.Add(shortanswer.Suspect, priority, cmp.Or(j.title, j.Title))
 	}
 	if why == nil {
-		why.Add(shortanswer.Why, priority, shortanswer.UnknownCause)
+		why.Add(shortanswer.Why, shortanswer.BestGuess, shortanswer.UnknownCause)
 	}
 	return why
 }
@@ -157,11 +159,16 @@ func (q *inquiry) describeCause(lead *judgment, all []judgment) (why shortanswer
 	} else {
 		lead.addTo(&why)
 	}
+	if lead.isByComparison && lead.text == "" {
+		q.addComparison(&why)
+	}
 	if lead.Place == inCluster { // its faults make healthy applications misbehave, so a further cause is probably an effect
 		return why
 	}
 	for i := 1; i < len(all) && all[i].verdict == rootcause.Supported; i++ {
-		why.Add(shortanswer.Why, shortanswer.Detail, all[i].describe())
+		if !all[i].isByComparison {
+			why.Add(shortanswer.Why, shortanswer.Detail, all[i].describe())
+		}
 	}
 	return why
 }

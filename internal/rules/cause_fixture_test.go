@@ -92,6 +92,17 @@ func (d *diagnosis) addNeighbor(id string) {
 	n.add(&other, &groups.Group{ID: id}, d.Coordinator, d.topics, nil)
 }
 
+// addReaderAhead adds a group that has read past the committed offsets, which shows that the leaders serve them.
+func (d *diagnosis) addReaderAhead() {
+	for i := range d.lag.Partitions {
+		d.lag.Partitions[i].Committed = 900
+	}
+	d.addNeighbor("h")
+	for i := range d.lag.Partitions {
+		d.lag.Partitions[i].Committed = 50
+	}
+}
+
 // These are Kafka's codes for ACL permissions and resource types.
 const (
 	denyRead, allowRead          = 2, 3

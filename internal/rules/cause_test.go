@@ -267,16 +267,11 @@ var placeCases = map[string]causeCase{
 		place: rootcause.UnknownPlace,
 	},
 	"other groups read past the stalled offsets": {
-		change: func(d *diagnosis) {
-			for i := range d.lag.Partitions {
-				d.lag.Partitions[i].Committed = 900
-			}
-			d.addNeighbor("h")
-			for i := range d.lag.Partitions {
-				d.lag.Partitions[i].Committed = 50
-			}
-			d.haltAll()
-		},
+		change: func(d *diagnosis) { d.addReaderAhead(); d.haltAll() },
+		leads:  "application", ruledOut: "fetchErrors", place: inApplication,
+	},
+	"other groups read past the offsets at which the only member has stalled": {
+		change:  func(d *diagnosis) { d.addReaderAhead(); d.keepOneMember(); d.haltAll() },
 		suspect: "application", ruledOut: "fetchErrors", place: inApplicationOrNetwork,
 	},
 	"the coordinator's groups are partly unread": {
@@ -522,13 +517,13 @@ func TestUnknownFactsOnlyWeakenVerdicts(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range catalog {
 		h := &catalog[i]
-		asked := slices.DeleteFunc(slices.Concat(h.Requires, questions{h.Only, h.Scope, h.Event, h.Proof, h.Reported}), func(q *question) bool { return q == nil })
+		asked := slices.DeleteFunc(slices.Concat(h.Requires, questions{h.Only, h.Scope, h.Event, h.Proof, h.Reported, h.Compared}), func(q *question) bool { return q == nil })
 		if h.InPods {
 			asked = append(asked, podsExplain)
 		}
 		shown := &podEvidence{Reference: podfacts.Reference{Cause: podfacts.Cause(h.Name)}}
 		for range 50 {
-			q := &inquiry{facts: make(map[*question]fact), pods: new(podInquiry)}
+			q := &inquiry{facts: make(map[*question]fact), pods: new(podInquiry), symptom: stalled, affected: make([]partition, 1)}
 			for _, about := range asked {
 				q.facts[about] = fact{is: truth(random.IntN(3)), isHint: random.IntN(2) == 0, pods: shown}
 			}

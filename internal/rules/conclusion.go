@@ -24,10 +24,14 @@ func (q *inquiry) conclude() {
 		f.Place, f.PlaceEvidence, f.placeDetail = place, evidence.Evidence, evidence.Detail
 	}
 	lead, named := leader(all), suspects(all, f.Place)
+	if len(named) > 1 && named[1].fit > neutral && q.compared().isLooping() { // the attempts have shown which causes fit
+		named = slices.DeleteFunc(named, func(j judgment) bool { return j.fit == neutral })
+	}
 	if lead != nil {
 		f.ClientEvent, f.isAfterRepair = lead.clientEvent, lead.isAfterRepair
 	}
 	q.noteBrokers(all)
+	f.Comparison = q.describeComparison()
 	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
 		return
 	}
@@ -64,10 +68,13 @@ func (q *inquiry) conclude() {
 				first.addTo(&f.why)
 			}
 		}
-		f.next, f.command = q.firstStep(named), q.checkCommand(&named[0])
+		if !slices.ContainsFunc(f.why, func(p shortanswer.Part) bool { return p.Role == shortanswer.Why }) || q.compared().isLooping() {
+			q.addComparison(&f.why)
+		}
+		f.next, f.command = q.firstStep(named)
 		f.Text.Remedy = joinSentences(q.nextStep(named), f.Text.Remedy)
-		if f.Pods = q.dumpStep(f.Differential.Candidates); f.Pods != nil {
-			f.next, f.command = dumpPodThreads, kafkacmd.Command{}
+		if pod := q.dumpStep(f.Differential.Candidates); pod != nil && !q.isShortLived() {
+			f.Pods, f.next, f.command = pod, dumpPodThreads, kafkacmd.Command{}
 		}
 	case lead != nil && lead.clause != "":
 		q.leadWith(lead, all)
@@ -114,7 +121,7 @@ func (j *judgment) describe() string {
 
 func (q *inquiry) candidate(j *judgment, isSuspect bool) rootcause.Candidate {
 	c := rootcause.Candidate{
-		Cause: j.Name, Title: j.Title, Verdict: j.verdict, IsProven: j.isProven, IsSuspect: isSuspect,
+		Cause: j.Name, Title: cmp.Or(j.title, j.Title), Verdict: j.verdict, IsProven: j.isProven, IsSuspect: isSuspect,
 		Evidence: shortanswer.Ago(q.now).Finish(j.describe()),
 	}
 	if j.verdict != rootcause.RuledOut {
@@ -158,42 +165,6 @@ func (q *inquiry) leadWith(lead *judgment, all []judgment) {
 		Summary:  humanize.Name(q.ID) + " " + q.describeSymptom(lead.partitions) + because + lead.clause,
 		Evidence: joinSentences(lead.fullText(), f.Text.Summary+".", f.Text.FullEvidence()), Remedy: remedy,
 	}
-}
-
-// nextStep returns the checks that tell some hypotheses apart. One search of the client's log serves all that it would show.
-func (q *inquiry) nextStep(named []judgment) string { return strings.Join(q.steps(named), " ") }
-
-// firstStep returns the check for the most probable of some hypotheses.
-// It does not send the user to a log that they have supplied.
-func (q *inquiry) firstStep(named []judgment) string {
-	hasCheck := func(j judgment) bool { return j.Check != "" || j.check != "" }
-	if supplied := q.clientFacts(); supplied == nil || !supplied.HasLog || hasCheck(named[0]) {
-		return q.steps(named)[0]
-	}
-	mayBeBlocked := q.symptom == stalled && q.ask(ownerMayBeDown).is != isFalse && q.ask(threadPolls).text == ""
-	if mayBeBlocked {
-		return q.fill("Take a thread dump of {members}, and pass it with --client-log.")
-	}
-	if first := slices.IndexFunc(named, hasCheck); first >= 0 {
-		return q.steps(named[first:])[0]
-	}
-	return checkApplicationChanges
-}
-
-func (q *inquiry) steps(named []judgment) []string {
-	var steps, logs []string
-	for _, j := range named {
-		if step := cmp.Or(j.check, j.Check, "Search the log of {members} for {logs}."); !slices.Contains(steps, step) {
-			steps = append(steps, step)
-		}
-		if j.Logs != "" && !slices.Contains(logs, j.Logs) {
-			logs = append(logs, j.Logs)
-		}
-	}
-	for i := range steps {
-		steps[i] = q.fill(strings.Replace(steps[i], "{logs}", strings.Join(logs, ", or for "), 1))
-	}
-	return steps
 }
 
 // fill replaces the placeholders in a check or a fix.

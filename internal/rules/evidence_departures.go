@@ -26,6 +26,13 @@ var keepLeaving = &question{groupHistory, func(q *inquiry) fact {
 	return observedIf(count >= crashLoopDepartures, fmt.Sprintf("Members have left %d times.", count))
 }}
 
+var saysMoreThanSymptom = &question{currentState, func(q *inquiry) fact {
+	if q.finding.Kind == "crashLoop" {
+		return refuted("That is the symptom, whatever ends the members")
+	}
+	return fact{}
+}}
+
 // mayLeaveFor returns the question whether any departure can have had a reason. Only the broker's log excludes one.
 func mayLeaveFor(reasons departure.Reasons) *question {
 	return &question{currentState, func(q *inquiry) fact {
@@ -43,6 +50,9 @@ var (
 
 const tiedTimeouts = "The last departure matches both the session timeout and the poll interval"
 
+const adviseOnLatePolls = "Take a thread dump if the process is still running. If it is only slow, poll fewer messages at a time, or " +
+	"raise max.poll.interval.ms."
+
 var pollsLate = &question{currentState, func(q *inquiry) fact {
 	found, remedy := q.timeouts(departure.PollTimeout), q.slowRemedy(q.onset.from)
 	if len(found) == 0 {
@@ -50,8 +60,7 @@ var pollsLate = &question{currentState, func(q *inquiry) fact {
 	}
 	return event("the application does not poll within its limit of "+humanize.Millis(found[0].Timeout(departure.PollTimeout)),
 		"The timing of "+humanize.Count(len(found), "departure")+" matches that limit.").
-		fixedBy(cmp.Or(remedy.Do, "Take a thread dump if the process is still running. If it is only slow, poll fewer messages at a "+
-			"time, or raise max.poll.interval.ms."))
+		fixedBy(cmp.Or(remedy.Do, adviseOnLatePolls))
 }}
 
 var latePollsLogged = &question{brokerLog, func(q *inquiry) fact {
@@ -175,7 +184,8 @@ func (q *inquiry) logShowsOnly(reasons departure.Reasons) bool {
 func (q *inquiry) timeouts(reason departure.Reasons) (found []departure.Departure) {
 	for _, left := range q.recentDepartures() {
 		matches := left.Stall() == reason || reason == departure.PollTimeout && q.followsPollInterval(&left)
-		if matches && !left.Likely.Has(departure.Failover) && !cannotRejoinInTime(left) {
+		isImpossible := reason == departure.PollTimeout && left.NoPollInterval && q.becameEmptyAt(left.At)
+		if matches && !isImpossible && !left.Likely.Has(departure.Failover) && !cannotRejoinInTime(left) {
 			found = append(found, left)
 		}
 	}
@@ -183,6 +193,14 @@ func (q *inquiry) timeouts(reason departure.Reasons) (found []departure.Departur
 		return nil
 	}
 	return found
+}
+
+// becameEmptyAt reports whether the last members left at the given time. A slow client without a poll interval is removed only by a
+// rebalance that waits for it, which another member must have started.
+func (q *inquiry) becameEmptyAt(at int64) bool {
+	return slices.ContainsFunc(q.rebalances, func(r *rebalance.Rebalance) bool {
+		return r.StartedAt == at && every(r.Members, func(m rebalance.Member) bool { return m.Left })
+	})
 }
 
 // followsPollInterval reports whether a member left one poll interval after its partitions had stalled. Package departure assumes

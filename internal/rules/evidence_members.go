@@ -28,12 +28,16 @@ var subscribesToNothing = &question{currentState, func(q *inquiry) fact {
 
 var membersFellSilent = &question{currentState, func(q *inquiry) fact {
 	switch last, set := q.lastDeparture(), isolate(q, ownerID); {
+	case q.symptom == cannotJoin && q.isShortLived():
+		return refuted(ownersFailAtOnce)
 	case q.symptom == cannotJoin && last.Stall() == departure.SessionTimeout:
 		return fact{is: isTrue, isHint: true, text: "Its last member vanished without leaving the group."}
 	case q.symptom == cannotJoin:
 		return observedIf(last.Tied, "")
 	case q.finding.rule.Overlaps == OpenRebalance:
 		return observed("")
+	case q.isShortLived(): // the question is why they die
+		return refuted(ownersFailAtOnce)
 	case len(set) > 0:
 		f := observed("No partition of " + namesOf(ownersOf(set)) + " advances, but other members do.")
 		f.isHint = isPattern(set, ownerID, q.onUnreachedLeaders(), isolate(q, topicOf))

@@ -74,6 +74,9 @@ var ownerMayBeDown = &question{currentState, func(q *inquiry) fact {
 }}
 
 var ownersStay = &question{currentState, func(q *inquiry) fact {
+	if q.isShortLived() {
+		return refuted(ownersFailAtOnce)
+	}
 	return observedIf(q.hasSteadyMembers() && every(ownersOf(q.affected), q.isAlive), "The members are alive.")
 }}
 
@@ -97,7 +100,7 @@ var reachesLeaders = &question{currentState, func(q *inquiry) fact {
 }}
 
 var mayMissLeaders = &question{currentState, func(q *inquiry) fact {
-	if q.ask(reachesLeaders).is == isTrue {
+	if q.ask(reachesLeaders).is == isTrue && q.finding.Kind != "crashLoop" { // its current owners say nothing about the earlier ones
 		return refuted("The members are in contact with the partitions' leaders")
 	}
 	return observed("")

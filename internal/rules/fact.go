@@ -73,8 +73,10 @@ type fact struct {
 	isCommonFactor bool
 	// isAfterRepair is set if the event has been reversed, but its effect lasts.
 	isAfterRepair bool
-	// check replaces the check of a hypothesis that the fact hints at.
-	check string
+	// check replaces the check of a hypothesis that the fact hints at, and title its title.
+	check, title string
+	// isPlausible is set if a comparison fits the hypothesis, although it fits another one better.
+	isPlausible bool
 
 	// clientEvent is the number of the event in the application's log that the fact rests on, or 0. If the fact is only a hint,
 	// condition is the clause under which it would be true.
@@ -119,6 +121,9 @@ func (q *inquiry) trigger(at int64, clause string) fact {
 	}
 	return fact{isHint: true, clause: clause, text: "The problem began when " + clause + "."}
 }
+
+// fits reports whether the result of a comparison is in favor of a hypothesis.
+func (f fact) fits() bool { return f.is == isTrue || f.isHint || f.isPlausible }
 
 func (f fact) fullText() string        { return joinSentences(f.text, f.detail) }
 func (f fact) asEvidence() findingText { return findingText{Evidence: f.text, Detail: f.detail} }

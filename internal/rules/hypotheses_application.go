@@ -11,9 +11,11 @@ var frameworkHypotheses = []hypothesis{{
 	Name: "connectTaskFailed", Title: "a failed connector task", Symptoms: symptoms{cannotJoin}, Place: inApplication, Frequency: common,
 	Only: lacksConnectorStatus, Check: checkConnector,
 }, {
-	// Suspected for a sink that is stalled in all partitions. A task that retries a write stays RUNNING.
+	// Several running tasks stopped at once. Suspected for any sink that is stalled in all partitions. A task that retries a write
+	// stays RUNNING.
 	Name: "sinkBlocked", Title: "a sink that cannot write", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: common,
-	Only: isStalledSink, Check: "Check whether the system that the connector writes to is down or slow. Once it recovers, the tasks " +
+	Only: isStalledSink, Compared: sinkBlockedEverywhere,
+	Check: "Check whether the system that the connector writes to is down or slow. Once it recovers, the tasks " +
 		"continue without a restart.",
 }, {
 	// Suspected for a sink whose status is unknown. Otherwise reported as connectorPaused.
@@ -87,12 +89,13 @@ var applicationHypotheses = []hypothesis{{
 	Only: evictEachOther, Event: evictEachOther, Check: "Compare the client's rebalance timeout with its heartbeat interval.",
 	Fix: "Raise the rebalance timeout (max.poll.interval.ms in Java and librdkafka) to several heartbeat intervals.",
 }, {
-	// The timing of most departures matches max.poll.interval.ms, plus the session timeout for a static member. The broker's log
-	// proves it, or rules it out.
+	// The timing of most departures matches max.poll.interval.ms, plus the session timeout for a static member, or each owner of a
+	// stalled partition lasts that long. The broker's log proves it, or rules it out. Owners that leave sooner rule it
+	// out too.
 	Name: "slowProcessing", Title: "processing that outlasts max.poll.interval.ms", Place: inApplication, Frequency: common,
-	Symptoms: symptoms{stalled, cannotJoin, rebalancing, slow}, Only: membersLeft, Requires: questions{mayPollLate},
+	Symptoms: symptoms{stalled, cannotJoin, rebalancing, slow}, Only: membersLeft, Requires: questions{mayPollLate, mayOutlastPollInterval},
 	Event: pollsLate, Proof: latePollsLogged, Logs: "an exceeded max.poll.interval.ms",
-	Reported: latePollsReported,
+	Reported: latePollsReported, Compared: attemptsReachPollInterval,
 }, {
 	// A static member stopped committing at about the time when a member with a new group.instance.id arrived, and its session has
 	// not expired. In a classic group, its last commit must precede the rebalance by more than 2 s.
@@ -120,7 +123,8 @@ var applicationHypotheses = []hypothesis{{
 }, {
 	// Members keep leaving, and the broker's log shows that they left normally.
 	Name: "membersRestart", Title: "a crash loop or repeated restarts", Symptoms: symptoms{rebalancing, stalled}, Place: inApplication,
-	Frequency: common, Only: keepLeaving, Event: normalLeavesLogged, Check: "Check the restart count of the application's processes.",
+	Frequency: common, Only: keepLeaving, Scope: saysMoreThanSymptom, Event: normalLeavesLogged,
+	Check:       "Check the restart count of the application's processes.",
 	Fix:         "Find out what closes the consumers, such as an exception, a liveness probe or an autoscaler.",
 	OnlyStopped: true,
 }, {
@@ -151,18 +155,19 @@ var applicationHypotheses = []hypothesis{{
 	Name: "deliveryFailures", Title: "failed deliveries", Symptoms: symptoms{skipping}, Place: inApplication,
 	Only: recordsArchived, Event: recordsArchived, Logs: "failures at that offset",
 }, {
-	// Suspected if all members on one host or in one rack have stopped, there are at least two, and others advance.
+	// All members on one host have stopped, there are at least two, and others advance. Suspected for a rack.
 	Name: "hostStopped", Title: "a failed host or rack", Symptoms: symptoms{stalled}, Place: inApplicationOrNetwork,
-	Only: onlyOneHost, Check: "Check what those members share, such as CPU, memory, disk or network.",
+	Only: onlyOneHost, Compared: hostStoppedAlone, Check: "Check what those members share, such as CPU, memory, disk or network.",
 }, {
-	// Suspected if all partitions of a topic are stalled, and other topics advance.
+	// All partitions of a topic are stalled, and the same members advance in other topics.
 	Name: "topicStopped", Title: "a paused or blocked topic", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: common,
-	Only: onlySomeTopics, Scope: onlySomeTopics, Check: "Check the application's listener for that topic, and whatever it writes to.",
+	Only: onlySomeTopics, Scope: onlySomeTopics, Compared: topicStoppedAlone,
+	Check: "Check the application's listener for that topic, and whatever it writes to.",
 }, {
-	// Suspected if all partitions of one member are stalled, or the last member vanished without leaving. Ruled out if the owners
-	// advance elsewhere.
+	// All partitions of one member are stalled, and other members advance. Suspected if the last member vanished without leaving.
+	// Ruled out if the owners advance elsewhere.
 	Name: "memberStopped", Title: "a dead or hung member", Symptoms: disrupting, Place: inApplicationOrNetwork, Frequency: common,
-	Only: joins, Requires: questions{ownerMayBeDown}, Scope: membersFellSilent,
+	Only: joins, Requires: questions{ownerMayBeDown}, Scope: membersFellSilent, Compared: memberStoppedAlone,
 	Check:       "Check whether {members} is running. If it is, take a thread dump, and restart it if it is blocked.",
 	OnlyStopped: true,
 }, {
@@ -171,15 +176,16 @@ var applicationHypotheses = []hypothesis{{
 	Place: inApplication, Frequency: common, Only: joins, Scope: leftWhileCaughtUp, Check: "Check the application's last deployment and its replica count.",
 	OnlyStopped: true,
 }, {
-	// A poison pill. Another group is stalled at the same readable offset. Suspected if one partition stalls, or the stall
-	// outlasts a restart. Its fix diverts messages, so all support needs advancingBeside.
+	// A poison pill. Another group is stalled at the same readable offset, or the failure follows the partition to new members.
+	// Suspected if one partition stalls. Its fix diverts messages, so all support needs other messages of the topic to succeed.
 	Name: "badRecord", Title: "a poison pill", Symptoms: stopping, Place: inApplication, Frequency: common,
-	Only: hasPartitions, Scope: stopsAtMessage, Event: othersBlockedThere, Logs: "errors at or just after {offsets}",
+	Only: hasPartitions, Scope: oneMessageFits, Event: othersBlockedThere, Compared: failsAtMessage,
+	Logs:     "errors at or just after {offsets}",
 	Fix:      "Fix the error that the application logs for that offset. Use a dead letter topic only if the message itself is at fault.",
 	Reported: badRecordReported,
 }, {
 	Name: "application", Title: "a blocked or failing handler", Symptoms: disrupting, Place: inApplication, Frequency: common,
-	Scope: handlerScope, Logs: "exceptions",
+	Scope: handlerScope, Compared: sharedFaultFits, Logs: "exceptions",
 	Reported: handlerFailureReported,
 }, {
 	// The application's log has an uncaught error that ended the consumer, its thread dump has no consumer, or its container has ended.
@@ -196,16 +202,18 @@ var applicationHypotheses = []hypothesis{{
 	Reported: commitFailureReported,
 }, {
 	Name: "partitionPaused", Title: "a partition that the application has paused", Symptoms: symptoms{stalled}, Place: inApplication,
-	Frequency: occasional, Only: hasOwners, Scope: ownersStay, Check: "Check whether the application has paused the partitions, for example for backpressure.",
+	Frequency: occasional, Only: hasOwners, Scope: ownersStay,
+	Check:    "Check whether the application has paused the partitions, for example for backpressure.",
 	Reported: pauseReported,
 }, {
 	// Suspected if only some partitions stalled, and the group rebalanced then or one session timeout later.
 	Name: "notResumed", Title: "fetching that did not resume after a rebalance", Symptoms: symptoms{stalled}, Place: inApplication,
 	Only: beganWithRebalance, Logs: "errors since the rebalance",
 }, {
-	// Suspected if all owners of the affected partitions joined an existing group when the problem began.
+	// All partitions stopped when the members were replaced, and the new ones keep failing. Suspected if all owners of the affected
+	// partitions joined an existing group when the problem began.
 	Name: "deployment", Title: "a faulty deployment", Symptoms: symptoms{stalled, slow}, Place: inApplication,
-	Only: beganWithOwners, Check: "Check what changed in the application's version or settings.",
+	Only: beganWithOwners, Compared: releaseFits, Check: "Check what changed in the application's version or settings.",
 }, {
 	// Suspected if the committed offset is a transaction marker, or has been compacted away. Needs batch headers.
 	Name: "offsetGap", Title: "a client that cannot get past a transaction marker or compacted offsets", Symptoms: symptoms{stalled},

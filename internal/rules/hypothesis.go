@@ -50,6 +50,9 @@ type hypothesis struct {
 	Event, Proof *question
 	// Reported is the client's own account. It is like Event, or like Proof if its fact says so, and also overrides Only.
 	Reported *question
+	// Compared is what the comparison of partitions, members and attempts says. It is like Event, but yields to every other
+	// support, because it shows only the shape of a fault. It also overrides Only.
+	Compared *question
 	// InPods is set if the consumers' pods can show the cause, whatever the symptom. They are like Event, and also override Only.
 	InPods bool
 	// OnlyStopped is set if the cause says no more than that a process has stopped, so that the pods can say why.
@@ -92,6 +95,8 @@ type judgment struct {
 	fact
 	verdict  rootcause.Verdict
 	isProven bool
+	// isByComparison is set if the verdict rests on hypothesis.Compared.
+	isByComparison bool
 	// fit says how well an undecided hypothesis matches the evidence: contrary, neutral, inScope, pointedTo or
 	// reportedWithDoubt.
 	fit int
@@ -114,6 +119,7 @@ func (q *inquiry) judgeAll() (all []judgment) {
 			all = append(all, q.judgeHypothesis(h))
 		}
 	}
+	yieldToTestimony(all)
 	rank(all, func(a, b judgment) int {
 		if a.fit == reportedWithDoubt && b.fit == reportedWithDoubt {
 			return a.depth(false) - b.depth(false)
@@ -123,11 +129,27 @@ func (q *inquiry) judgeAll() (all []judgment) {
 	return all
 }
 
+// yieldToTestimony withdraws the causes that rest on a comparison if the application's log or its pods show a cause. Those name the
+// fault itself, of which the comparison sees only the effect.
+func yieldToTestimony(all []judgment) {
+	hasTestimony := slices.ContainsFunc(all, func(j judgment) bool {
+		return j.verdict == rootcause.Supported && !j.isByComparison && (j.clientEvent != 0 || j.pods != nil)
+	})
+	for i := range all {
+		if j := &all[i]; hasTestimony && j.isByComparison {
+			*j = judgment{hypothesis: j.hypothesis, fact: fact{title: j.title}, verdict: rootcause.CannotTell, fit: pointedTo}
+		}
+	}
+}
+
 func (q *inquiry) isCandidate(h *hypothesis) bool {
 	if !slices.Contains(h.Symptoms, q.symptom) {
 		return false
 	}
-	return h.Only == nil || q.ask(h.Only).is == isTrue || q.ask(h.Only).isHint || q.reportOf(h).clause != ""
+	if h.Only == nil || q.reportOf(h).clause != "" || q.comparisonOf(h).fits() {
+		return true
+	}
+	return q.ask(h.Only).is == isTrue || q.ask(h.Only).isHint
 }
 
 // rank sorts judgments by their verdict, the supported ones by their depth, and the undecided ones with the given function.
@@ -150,6 +172,8 @@ func (j *judgment) depth(withPods bool) int {
 		return 0
 	case !slices.ContainsFunc(inApplicationCatalog, func(h hypothesis) bool { return h.Name == j.Name }):
 		return 0
+	case j.isByComparison:
+		return 5
 	case j.pods != nil:
 		return 3
 	case j.OnlyStopped && withPods:
@@ -166,6 +190,14 @@ func (q *inquiry) reportOf(h *hypothesis) fact {
 		return fact{}
 	}
 	return q.ask(h.Reported)
+}
+
+// comparisonOf returns what the comparison says about a hypothesis.
+func (q *inquiry) comparisonOf(h *hypothesis) fact {
+	if h.Compared == nil || !q.isStall() {
+		return fact{}
+	}
+	return q.ask(h.Compared)
 }
 
 // judgeHypothesis is the only function that makes a verdict. Both a supported and an excluded verdict need known facts, so
@@ -193,6 +225,10 @@ func (q *inquiry) judgeHypothesis(h *hypothesis) judgment {
 			return j
 		}
 	}
+	compared := q.comparisonOf(h)
+	if isPossible && compared.is == isTrue {
+		return judgment{hypothesis: h, fact: compared, verdict: rootcause.Supported, isByComparison: true}
+	}
 	j := judgment{hypothesis: h, verdict: rootcause.CannotTell}
 	if report.condition != "" {
 		j.fact, j.fit = report, reportedWithDoubt
@@ -200,6 +236,13 @@ func (q *inquiry) judgeHypothesis(h *hypothesis) judgment {
 		j.fact, j.fit = fact{isHint: true, source: clientLog, text: report.text, detail: report.detail, check: report.check}, pointedTo
 	}
 	if j.fit > neutral {
+		return j
+	}
+	if compared.isHint || compared.isPlausible {
+		j.fact, j.fit = compared, inScope
+		if compared.isHint {
+			j.fit = pointedTo
+		}
 		return j
 	}
 	for _, asked := range slices.Concat(questions{h.Scope, h.Event, h.Only}, h.Requires) {

@@ -28,6 +28,7 @@ type inquiry struct {
 	placeholders *strings.Replacer     // see fill
 	departed     []departure.Departure // see recentDepartures
 	unreached    []dependence          // see unreachedBrokers
+	comparison   *comparison           // see compared
 	pods         *podInquiry           // nil unless the request has supplied the pods
 }
 

@@ -127,6 +127,10 @@ func loops(name, description, cause string, inject func(*supervisor, looping, te
 
 func (a looping) truth(description, cause string) score.Truth {
 	symptoms := withChurn("crashLoop", "stuck", "noConsumers", "rebalanceStorm", "behind", "fallingBehind", "rebalance/classicRebalance")
+	if cause == "slowProcessing" && a.lib == franzGo { // it has no poll interval to outlast
+		description, cause = "one message takes longer than the application's own timeout", "application"
+	}
+	symptoms = append(symptoms, "topicMissing") // one member subscribed a second before the broker had its topic
 	if cause != "application" {
 		symptoms = append(symptoms, "cause/application") // the handler fails or blocks
 	}

@@ -85,15 +85,39 @@ func (c *clientFiles) flags(mode, group string) (flags []string) {
 	return flags
 }
 
+// answerWithLog is the JSON output of explain with --client-log.
+type answerWithLog struct {
+	Diagnosis diagnosis
+	Answer    struct{ Quote []string }
+	ClientLog struct {
+		Quotes   []struct{}
+		Patterns []struct {
+			Kind, Line string
+			Count      int64
+		}
+	}
+}
+
+// evidence returns the pattern that the answer quotes, and the count of restarts. The rank of the other patterns can depend on the order
+// of lines within a millisecond, which some exports lose.
+func (a *answerWithLog) evidence() (all []string) {
+	for _, p := range a.ClientLog.Patterns {
+		if p.Kind == "start" || slices.Equal(a.Answer.Quote, []string{p.Line}) && len(a.ClientLog.Quotes) == 0 {
+			all = append(all, fmt.Sprint(p.Kind, " ", p.Count, ": ", p.Line))
+		}
+	}
+	return all
+}
+
 // askWithClientLogs runs the real explain command in each of clientLogModes.
 func (m *replay) askWithClientLogs(t *testing.T, o *observation, client *http.Client, id string) {
 	o.withClientLog = make(map[string]*observation)
 	for _, variant := range clientLogModes {
 		flags := m.clientFiles.flags(variant.name, id)
-		var answer struct{ Diagnosis diagnosis }
+		var answer answerWithLog
 		output := runExplain(t, client, id, m.clientFiles.dir, append(flags, "-o", "json"))
 		assert.NoError(t, json.NewDecoder(bytes.NewReader(output)).Decode(&answer), "%s", output)
-		with := &observation{group: new(*o.group)}
+		with := &observation{group: new(*o.group), logEvidence: answer.evidence()}
 		with.group.Diagnosis = answer.Diagnosis
 		if m.explains || variant.name == ClientLogMode {
 			with.explanation = runExplain(t, client, id, m.clientFiles.dir, append(flags, m.explainFlags...))

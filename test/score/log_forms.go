@@ -19,7 +19,7 @@ import (
 
 var formsPerLog = flag.Int("log-forms", 2, "`number` of forms in which each application's log is passed again; the scenarios take turns")
 
-// checkLogForms checks that an application's log leads to the same causes as an export, with a prefix or in an archive.
+// checkLogForms checks that an application's log leads to the same causes and evidence as an export, with a prefix or in an archive.
 func (m *replay) checkLogForms(t *testing.T, o *observation, client *http.Client, id string) {
 	files, own := m.clientFiles, m.clientFiles.ofGroup[id]
 	stamped, err := os.ReadFile(filepath.Join(files.dir, "stamped-"+files.scenarios[own]+".log"))
@@ -43,10 +43,11 @@ func (m *replay) checkLogForms(t *testing.T, o *observation, client *http.Client
 		flags[1] = files.scenarios[own] + "-" + form.Name
 		path := filepath.Join(files.dir, flags[1])
 		require.NoError(t, os.WriteFile(path, form.Write(lines), 0o644))
-		var answer struct{ Diagnosis diagnosis }
+		var answer answerWithLog
 		output := runExplain(t, client, id, files.dir, append(flags, "-o", "json"))
 		assert.NoError(t, json.NewDecoder(bytes.NewReader(output)).Decode(&answer), "%s", output)
 		assert.Equal(t, causesOf(o.withClientLog[mode].group.Diagnosis), causesOf(answer.Diagnosis), flags[1])
+		assert.Equal(t, o.withClientLog[mode].logEvidence, answer.evidence(), flags[1])
 		require.NoError(t, os.Remove(path))
 	}
 }

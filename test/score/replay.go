@@ -139,6 +139,8 @@ type observation struct {
 	explanation             []byte // the output of explain, if the replay runs it
 	// withClientLog holds the answer in each of clientLogModes.
 	withClientLog map[string]*observation
+	// logEvidence is set in those observations.
+	logEvidence []string
 	// samples and notifications cover the whole scenario. A one-shot query has neither.
 	samples       []sample
 	notifications []notification

@@ -161,7 +161,7 @@ func describePattern(clock humanize.Clock, p *applog.Pattern, log *applog.Report
 	case applog.NewStatus:
 		return "A new status code, " + often
 	case applog.Jumped:
-		return "A number is over " + humanize.Count(p.Factor, "time") + " its earlier maximum, " + often
+		return fmt.Sprintf("A number has jumped more than %d-fold, %s", p.Factor, often)
 	case applog.Stopped:
 		return "A regular line stopped, after " + often
 	case applog.Start:
@@ -182,8 +182,7 @@ func introducePattern(clock humanize.Clock, log *applog.Report) string {
 	if !log.HasText {
 		return text + ". --client-log-quotes would show it."
 	}
-	onlyCoincides := slices.Contains([]applog.PatternKind{applog.NewLine, applog.NewStatus, applog.Jumped}, log.Lead.Kind)
-	if log.HasProblem && onlyCoincides {
+	if isAboutRestarts := log.Lead.Kind == applog.Start || log.Lead.Kind == applog.BeforeStart; log.HasProblem && !isAboutRestarts {
 		text += ". It may be unrelated"
 	}
 	return text + ":"

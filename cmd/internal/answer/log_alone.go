@@ -55,7 +55,9 @@ func NewLogOnly(group string, logs *applog.Result, server string, clock humanize
 	if len(named) > 1 {
 		a.LogNotes = append(a.LogNotes, "The log names "+humanize.Count(len(named), "group")+". Specify one to omit the others.")
 	}
-	if len(log.Quotes) > 0 {
+	if log.Lead != nil && reading.Event == 0 {
+		a.Log, a.Quote = introducePattern(clock, log), patternLines(log.Lead)
+	} else if len(log.Quotes) > 0 {
 		a.Log, a.Quote = describeQuote(clock, &log.Quotes[0], log), log.Quotes[0].Lines
 	}
 	if len(log.Threads) > 0 {
@@ -82,6 +84,8 @@ func describeReading(r *rules.LogReading, isOfThread bool, whose string, log *ap
 		return "Most of the log" + whose + " is in a format that was not recognized."
 	case r.Event > 0:
 		return "The log" + whose + " reports " + r.Reported + ", but not as its latest state."
+	case log.Lead != nil:
+		return "The log" + whose + " has begun to report failures below the warning level."
 	case len(log.Quotes) > 0:
 		return "The log" + whose + " has errors or warnings, but no recognized fault at its end."
 	case log.HasLog:

@@ -84,6 +84,25 @@ func TestClientLogIsSearchedWithoutProblem(t *testing.T) {
 	assertNoReassurance(t, runLine("explain payments -o wide"+server+failing).stdout)
 }
 
+func TestNewFailureAtInfoIsQuoted(t *testing.T) {
+	var log strings.Builder
+	for minute := range 20 {
+		status := map[bool]int{true: 200, false: 401}[minute < 10]
+		fmt.Fprintf(&log, "2020-01-01T00:%02d:00Z INFO the sink returned %d\n", minute, status)
+	}
+	path := filepath.Join(t.TempDir(), "app.log")
+	require.NoError(t, os.WriteFile(path, []byte(log.String()), 0o644))
+	line := "explain payments --server " + recorded.Serve(t, recorded.SixGroups) + " --client-log " + path
+
+	got := runJSON[answer.Explanation](t, line).Answer
+	assert.Equal(t, "The brokers show no problem in payments, but its log has begun to report failures.", got.What)
+	assert.Contains(t, got.Log, "A new status code, 10 times")
+	assert.Equal(t, []string{"the sink returned 401"}, got.Quote)
+	assert.Equal(t, cli.OK, runLine(line).code)
+	assert.Regexp(t, `(?s)A new status code.*> the sink returned 401.*Compared with the log from`, runLine(line+" -o wide").stdout)
+	assert.NotContains(t, runLine(line+" -o json --client-log-quotes=false").stdout, "the sink")
+}
+
 func TestEndedConsumerIsNamedWithoutProblem(t *testing.T) {
 	server := " --server " + recorded.Serve(t, recorded.SixGroups)
 	log := repeatedLogFlag(t, "ERROR [Consumer clientId=c, groupId=payments] Stopping container due to an Error")

@@ -3,6 +3,7 @@ package applog
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,6 +36,16 @@ func mixedLog() []byte {
 
 func BenchmarkRead(b *testing.B) {
 	log, logs := mixedLog(), New(billing())
+	b.SetBytes(int64(len(log)))
+	b.ReportAllocs()
+	for b.Loop() {
+		require.NoError(b, logs.Read("app.log", bytes.NewReader(log), time.Time{}))
+	}
+}
+
+// BenchmarkReadVaried reads lines that each have a template of their own.
+func BenchmarkReadVaried(b *testing.B) {
+	log, logs := []byte(withNames(strings.Repeat(once(onset, "INFO @ @ @ took 5ms for @ @ and @ @"), 100_000))), New(billing())
 	b.SetBytes(int64(len(log)))
 	b.ReportAllocs()
 	for b.Loop() {

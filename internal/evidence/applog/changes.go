@@ -85,16 +85,20 @@ func (c *comparison) namesWaitingMessage(h *history, line []byte) bool {
 func (c *comparison) rateNew(h *history, starts int64) int {
 	score, soundsBad := singleScore, c.soundsBad(h)
 	endedBeforeOnset := c.hasProblem && h.all.last < c.onset
+	beganWithProblem := h.all.first <= c.onset+lead
 	switch {
-	case endedBeforeOnset && soundsBad: // the group has worked since
-		return singleScore - penaltyOf(h)
 	case h.all.count >= minRepeats && c.continues(h.all):
 		score = repeatedScore
+	case endedBeforeOnset || !beganWithProblem: // any large application has some rare line at any time
+		return singleScore - penaltyOf(h)
+	}
+	if beganWithProblem {
+		score += onsetBonus
 	}
 	if soundsBad {
 		score += failureBonus
 	} else if starts > 0 && h.all.count <= starts+1 { // it is probably a part of the startup
-		score -= afterStartCharge
+		score -= startupPenalty
 	}
 	if c.namesWaitingMessage(h, h.line) {
 		score += waitingBonus
@@ -197,9 +201,9 @@ func (c *comparison) jump(h *history, place []placedSeries) candidate {
 		}
 	}
 	// Smaller values are not worth a look, however small the usual ones are.
-	least := int64(1000)
-	if place[0].isDuration {
-		least *= 1000
+	least := int64(1000 * wholeUnit)
+	if mayBeSeconds := place[0].hasFractions && !place[0].isDuration; mayBeSeconds {
+		least = wholeUnit
 	}
 	leastBits := int64(max(bits.Len64(uint64(usual))+jumpBits, bits.Len64(uint64(least))))
 	var highestBits, lowestBits int64 = 0, 64

@@ -39,10 +39,10 @@ func isDistinctive(id string) bool {
 	return uuid.MatchString(id) || isCompound && slices.ContainsFunc(parts, isOwnWord)
 }
 
-// findMentions searches a line of the current entry, as long as that can change whose log the stream is.
+// findMentions searches a line of the current entry.
 func (s *stream) findMentions(line []byte) {
 	e := &s.entry
-	if e.owner == ofOtherGroup || s.lastOwn > 0 && !e.isTelling {
+	if e.owner == ofOtherGroup {
 		return
 	}
 	if s.namesMember(line) {

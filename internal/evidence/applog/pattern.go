@@ -79,14 +79,15 @@ func (h *history) candidate(kind PatternKind, occurrences burst, score int) cand
 
 // These are the scores of the kinds of patterns. A pattern is worth the default answer from leadScore on.
 const (
-	statusScore, jumpScore          = 80, 75
-	lastWordScore, startScore       = 70, 55
-	ordinaryLastWordScore           = 45
-	repeatedScore, leadScore        = 45, 40
-	stoppedScore, singleScore       = 30, 25
-	perAttemptScore                 = 20
-	failureBonus, waitingBonus      = 20, 15
-	clientPenalty, afterStartCharge = 50, 25
+	statusScore, jumpScore        = 80, 75
+	lastWordScore, startScore     = 70, 55
+	ordinaryLastWordScore         = 45
+	repeatedScore, leadScore      = 45, 40
+	stoppedScore, singleScore     = 30, 25
+	perAttemptScore               = 20
+	failureBonus, waitingBonus    = 20, 15
+	onsetBonus                    = 5
+	clientPenalty, startupPenalty = 50, 25
 )
 
 // These limit the patterns of a report: in all, of one kind, and of Kafka clients.
@@ -113,7 +114,11 @@ func (r *Result) addPatterns(report *Report, quoted []uint64) {
 		}
 	}
 	for i := range shown {
-		if c.mayLead(&shown[i], report) && !report.Patterns[i].IsQuoted {
+		// A quote of the same line also has its exception, and says more than any pattern of a lower rank.
+		if isValue := shown[i].kind == NewStatus || shown[i].kind == Jumped; !isValue && slices.Contains(quoted, shown[i].hash) {
+			break
+		}
+		if c.mayLead(&shown[i], report) {
 			report.Lead = &report.Patterns[i]
 			break
 		}

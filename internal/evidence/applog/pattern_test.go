@@ -57,6 +57,7 @@ func TestLeadingPattern(t *testing.T) {
 	joining := every(onset, now, client+"(Re-)joining group") + every(onset, now, "INFO partitions were revoked")
 	for name, c := range map[string]struct{ log, want string }{
 		"a new line at INFO":   {every(onset, now, "INFO waiting for lock #"), "new 37: waiting for lock 36"},
+		"one failure":          {once(onset, "INFO the refresh has failed"), "new 1: the refresh has failed"},
 		"without a level":      {every(onset, now, "waiting for lock #"), "new 37: waiting for lock 36"},
 		"at DEBUG":             {every(onset, now, "DEBUG waiting for lock #"), "new 37: waiting for lock 36"},
 		"in logfmt":            {changing(`level=info msg="stored" user="a #"`, `level=info msg="lock is busy" user="b #"`), `new 37: msg="lock is busy" user="b 36"`},
@@ -64,6 +65,10 @@ func TestLeadingPattern(t *testing.T) {
 		"a status":             {changing("INFO POST /v1/events/# -> 200", "INFO POST /v1/events/# -> 401"), "newStatus 37: POST /v1/events/0 -> 401"},
 		"a status in a field":  {changing(fmt.Sprintf(object, 204), fmt.Sprintf(object, 401)), `newStatus 37: request completed res={"statusCode":401}`},
 		"a status with a word": {changing("INFO sink returned 200 OK", "INFO sink returned 401 Unauthorized"), "new 37: sink returned 401 Unauthorized"},
+		"a quoted status":      {changing(`INFO sent code="200"`, `INFO sent code="503"`), `newStatus 37: sent code="503"`},
+		"a status line":        {changing(`INFO POST /a "HTTP/1.1 200 OK"`, `INFO POST /a "HTTP/1.1 401 Unauthorized"`), `new 37: POST /a "HTTP/1.1 401 Unauthorized"`},
+		"seconds":              {changing("INFO took 1 seconds", "INFO took 54 seconds"), "jumped 37: took 54 seconds"},
+		"a fraction":           {changing("INFO done elapsed=0.2#", "INFO done elapsed=53.579"), "jumped 37: done elapsed=53.579"},
 		"a duration":           {every(earlier, now, "INFO batch # took 2#ms") + once(onset, "INFO batch 7 took 53579ms"), "jumped 1: batch 7 took 53579ms"},
 		"a duration in Go":     {changing("INFO stored in 1#.5ms", "INFO stored in 1m3.5s"), "jumped 37: stored in 1m3.5s"},
 		"a size":               {changing("INFO read 1# bytes", "INFO read 9000000 bytes"), "jumped 37: read 9000000 bytes"},
@@ -77,6 +82,7 @@ func TestLeadingPattern(t *testing.T) {
 		"an old outlier":        {changing("INFO took #ms", "INFO took 9000ms") + once(earlier, "INFO took 8000ms"), ""},
 		"an ID":                 {changing("INFO served by pid 7", "INFO served by pid 30949"), ""},
 		"an error that is over": {every(onset.Add(-time.Minute), onset.Add(-20*time.Second), "ERROR the database is down"), ""},
+		"a late, single error":  {once(onset.Add(3*time.Minute), "ERROR a client has hung up"), ""},
 		"another group's":       {every(onset, now, "INFO [Consumer clientId=c, groupId=audit] waiting for lock"), ""},
 	} {
 		assert.Equal(t, c.want, summaryOf(report(t, sorted(started, c.log, heartbeatUnless(c.want))).Lead), name)

@@ -135,6 +135,7 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 			}
 		case o.cluster != nil && report.Older == nil && o.isChronic() && (o.concern() == OngoingErrors || o.concern() == RecentErrors):
 			report.Older = new(o.quote(withText))
+			quoted = append(quoted, o.cluster.template)
 		}
 	}
 	// The answer itself says that the application retries, so the error that it retries is the better quote.

@@ -76,13 +76,20 @@ func (h *history) recursInOneLog() bool {
 	return slices.ContainsFunc(h.parts, func(t *template) bool { return t.stream.opening == t.templateKey && t.bursts.n > 1 })
 }
 
-// recursWithOthers reports whether another line from the first seconds of the log recurs too, as the rest of a startup does.
-func (c *comparison) recursWithOthers(opening *history) bool {
+// recursWithOthers reports whether another line from the first seconds of the log recurs too, as the rest of a startup does. A client
+// that only reconnects repeats some of its first lines, but not all that are as old as the log.
+func (c *comparison) recursWithOthers(opening *history) (recurs bool) {
 	const startup = 10 * second
-	return slices.ContainsFunc(c.histories, func(h *history) bool {
-		recursAsOften := !h.spansSplit && 2*h.later.count >= opening.later.count
-		return h != opening && h.all.first-opening.all.first <= startup && recursAsOften
-	})
+	for _, h := range c.histories {
+		if h == opening || h.isUndated || h.all.first-opening.all.first > startup {
+			continue
+		}
+		if h.all.first == opening.all.first && h.all.last < c.split {
+			return false
+		}
+		recurs = recurs || !h.spansSplit && 2*h.later.count >= opening.later.count
+	}
+	return recurs
 }
 
 // matchesArrivals reports whether a line has occurred about once for each new member.

@@ -20,9 +20,9 @@ type shape struct {
 type number struct {
 	// place is the same for the numbers that fill the same gap between two words.
 	place int
-	// value is in microseconds if isDuration is set.
-	value      int64
-	isDuration bool
+	// value is in microseconds if isDuration is set, and otherwise in thousandths.
+	value                   int64
+	isDuration, hasFraction bool
 	// from and to are the position in the message.
 	from, to int
 }
@@ -35,6 +35,8 @@ const (
 	inWord = 1 << iota
 	// inValue marks a number, an ID, a path or an address.
 	inValue
+	// joining is punctuation that does not end a token.
+	joining
 )
 
 var tokenBytes = func() (table [256]byte) {
@@ -42,8 +44,10 @@ var tokenBytes = func() (table [256]byte) {
 		switch {
 		case isDigit(byte(c)) || c == '/' || c == '@':
 			table[c] = inValue
-		case isNameByte(byte(c)) || c >= 0x80:
+		case folded[c] != 0 || c >= 0x80:
 			table[c] = inWord
+		case isNameByte(byte(c)):
+			table[c] = joining
 		}
 	}
 	return table
@@ -76,7 +80,8 @@ func (s *shape) scan(message []byte) {
 		}
 		switch {
 		case at == maxShaped: // the token may be cut off
-		case classes == inWord:
+		case classes == joining:
+		case classes&inValue == 0:
 			s.addWord(hash)
 			word, values = b[from:at], 0
 		default:
@@ -98,22 +103,26 @@ func (s *shape) addWord(hash uint32) {
 }
 
 // quotedValueLength returns the length of the value and the closing quote that follow the quote at a position. It returns 0 for an
-// apostrophe, and for a text that is itself a message, which its key shows.
+// apostrophe, for a number, and for a text that is itself a message, which its key shows.
 func quotedValueLength(b []byte, at int, key []byte) int {
 	if at > 0 && tokenBytes[b[at-1]] != 0 {
 		return 0
 	}
 	if at > 0 && b[at-1] == '=' {
 		switch string(key) {
-		case "msg", "message", "event", "err", "error", "reason", "status", "state", "result", "outcome":
+		case "msg", "message", "event", "err", "error", "reason", "status", "state", "result", "outcome", "detail", "cause":
 			return 0
 		}
 	}
 	isClosing := at+1 == len(b) || b[at+1] == ' ' || b[at+1] == ','
-	if isClosing {
+	if isStatusLine := startsWith(b[at+1:], "HTTP/"); isClosing || isStatusLine {
 		return 0
 	}
-	return bytes.IndexByte(b[at+1:], b[at]) + 1
+	length := bytes.IndexByte(b[at+1:], b[at]) + 1
+	if isDigit(b[at+1]) && bytes.IndexByte(b[at+1:][:length], ' ') < 0 && length <= len(`1234.567ms"`) {
+		return 0
+	}
+	return length
 }
 
 // namesIdentifier reports whether the value that follows a word, counted from 1, identifies something, so that its size means nothing.
@@ -135,27 +144,55 @@ func (s *shape) addNumber(b []byte, n number) {
 		return
 	}
 	token := bytes.TrimSuffix(b[n.from:n.to], []byte("."))
-	const maxDigits = 10 // more make a timestamp or an ID
 	digits := 0
-	for ; digits < len(token) && isDigit(token[digits]); digits++ {
-		n.value = 10*n.value + int64(token[digits]-'0')
+	for digits < len(token) && (isDigit(token[digits]) || token[digits] == '.') {
+		digits++
 	}
-	switch unit := token[digits:]; {
-	case digits >= maxDigits:
+	var isNumber bool
+	if n.value, n.hasFraction, isNumber = parseThousandths(token[:digits]); !isNumber {
 		return
-	case len(unit) == 0:
-	case string(unit) == "ms":
+	}
+	unit := token[digits:]
+	isAttached := len(unit) > 0
+	if !isAttached && startsWith(b[n.to:], " ") {
+		unit = b[n.to+1:]
+		unit = bytes.TrimSuffix(unit[:len(exceptionClass(unit))], []byte("."))
+	}
+	switch string(unit) {
+	case "ms", "millis", "milliseconds":
+		n.isDuration = true
+	case "s", "sec", "secs", "seconds":
 		n.value, n.isDuration = 1000*n.value, true
-	case unit[len(unit)-1] == 's': // Go changes the unit with the size
-		duration, err := time.ParseDuration(string(token))
+	default:
+		if !isAttached {
+			break
+		}
+		if unit[len(unit)-1] != 's' {
+			return
+		}
+		duration, err := time.ParseDuration(string(token)) // Go changes the unit with the size
 		if err != nil {
 			return
 		}
 		n.value, n.isDuration = duration.Microseconds(), true
-	case unit[0] != '.' || len(bytes.TrimLeft(unit[1:], "0123456789")) > 0:
-		return
-	default: // the earlier maximum must not be understated
-		n.value++
 	}
 	s.numbers = append(s.numbers, n)
+}
+
+// parseThousandths parses digits with at most one period. It rejects a number that is long enough to be a timestamp or an ID.
+func parseThousandths(text []byte) (value int64, hasFraction, ok bool) {
+	const maxDigits, decimals = 9, 3
+	whole, fraction, hasFraction := bytes.Cut(text, []byte("."))
+	if len(whole) > maxDigits || bytes.IndexByte(fraction, '.') >= 0 {
+		return 0, false, false
+	}
+	for _, digit := range whole {
+		value = 10*value + int64(digit-'0')
+	}
+	for i := range decimals {
+		if value *= 10; i < len(fraction) {
+			value += int64(fraction[i] - '0')
+		}
+	}
+	return value, hasFraction, true
 }

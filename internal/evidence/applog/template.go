@@ -56,7 +56,7 @@ type predecessor struct {
 
 // sequence is the state that a stream needs to relate an entry to the earlier ones.
 type sequence struct {
-	// opening is the template of the first entry.
+	// opening is the template of the first entry with a timestamp. An export may begin with a heading.
 	opening templateKey
 	// lastOfApplication is the template of the latest entry that no Kafka client wrote, and lastOfApplicationAt is its time.
 	lastOfApplication   *template
@@ -126,7 +126,7 @@ func (s *stream) addToTemplate() {
 	if t == nil {
 		t = s.templateFor(key, mix(s.shape.outline, kind), line)
 	}
-	if e.template = t.hash; s.opening.stream == nil {
+	if e.template = t.hash; s.opening.stream == nil && !e.isBound {
 		s.opening = t.templateKey
 	}
 	s.notePredecessor(t)
@@ -199,7 +199,7 @@ func (s *stream) templateFor(key templateKey, outline uint64, line []byte) *temp
 		return s.unite(siblings)
 	}
 	t := &template{templateKey: key, family: family, words: s.shape.words, level: s.entry.level}
-	t.isOfClient = s.entry.marks&(ofClient|joins) != 0 || hasAny(s.entry.header, clientLoggers)
+	t.isOfClient = s.entry.marks&(ofClient|joins) != 0 || hasAny(s.entry.header, clientLoggers) || startsWith(line, saramaComponents...)
 	t.isChatter = t.isOfClient || t.level < logline.Warn && s.isAboutMembership(line)
 	t.charge(templateCost)
 	s.templates[key] = t
@@ -214,7 +214,7 @@ func (s *stream) templateFor(key templateKey, outline uint64, line []byte) *temp
 // unite replaces similar templates with the first of them.
 func (s *stream) unite(siblings []*template) *template {
 	first := siblings[0]
-	first.isVaried = true
+	first.isVaried, first.words = true, s.shape.words // all of them resemble these words, but perhaps not each other
 	for _, t := range siblings[1:] {
 		first.bursts.merge(&t.bursts)
 		s.removeTemplate(t)
@@ -274,9 +274,11 @@ func (set *templateSet) mayHaveForgotten(hash uint64) bool {
 var (
 	// clientLoggers holds parts of the logger names of Kafka clients and their frameworks.
 	clientLoggers = bytes.Fields([]byte("apache.kafka. o.a.kafka. o.a.k. springframework.kafka. o.s.k. aiokafka. :kafka. [sarama] [Sarama]"))
+	// saramaComponents begin the lines of sarama, whose logger need not have a name.
+	saramaComponents = []string{"client/", "consumer/", "consumergroup/"}
 	// membershipWords holds the folded words with which any client describes its routine in a group. They affect only the ranking.
 	membershipWords = bytes.Fields([]byte("rebalanc coordinator heartbeat assign revok joingroup joininggroup syncgroup leavegroup " +
-		"leavinggroup groupsession generation"))
+		"leavinggroup groupsession generation broker"))
 )
 
 func (l *Logs) isAboutMembership(line []byte) bool {

@@ -12,6 +12,8 @@ import (
 type series struct {
 	place      int
 	isDuration bool
+	// hasFractions is set if any value had a decimal point.
+	hasFractions bool
 	// sizes has a class for each of the highest powers of two, in ascending order. The first also holds all lower values.
 	sizes []valueClass
 	// largest is a line with a value of the highest class.
@@ -38,6 +40,8 @@ type example struct{ line, number string }
 
 const (
 	maxSizes, maxStatuses = 10, 6
+	// wholeUnit is the value of the number 1, or of a millisecond.
+	wholeUnit = 1000
 	// jumpBits is how much longer a number must be than all earlier ones to have jumped. It is then over 16 times as large.
 	jumpBits = 5
 	// These are the bounds of HTTP status codes.
@@ -66,8 +70,9 @@ func (t *template) addNumber(n *number, at int64) {
 		t.charge(seriesCost)
 	}
 	s := &t.series[i]
-	isSmallStep := s.latest <= n.value && n.value <= 8*(s.latest+1)
+	isSmallStep := s.latest <= n.value && n.value <= 8*(s.latest+wholeUnit)
 	s.latest, s.mayBeCounter = n.value, s.mayBeCounter && isSmallStep
+	s.hasFractions = s.hasFractions || n.hasFraction
 	t.addSize(s, n, at)
 	if !s.isNoStatus {
 		t.addStatus(s, n, at)
@@ -101,15 +106,16 @@ func (t *template) addSize(s *series, n *number, at int64) {
 }
 
 func (t *template) addStatus(s *series, n *number, at int64) {
-	i := slices.IndexFunc(s.statuses, func(c valueClass) bool { return c.id == n.value })
-	mayBeStatus := n.to-n.from <= len("200.") && !n.isDuration && lowestStatus <= n.value && n.value <= highestStatus
+	status := n.value / wholeUnit
+	i := slices.IndexFunc(s.statuses, func(c valueClass) bool { return c.id == status })
+	mayBeStatus := !n.hasFraction && !n.isDuration && lowestStatus <= status && status <= highestStatus
 	if !mayBeStatus || i < 0 && len(s.statuses) == maxStatuses {
 		s.statuses, s.isNoStatus = nil, true
 		return
 	}
 	if i < 0 {
-		i, s.statuses = len(s.statuses), append(s.statuses, valueClass{id: n.value})
-		if n.value >= lowestFailure {
+		i, s.statuses = len(s.statuses), append(s.statuses, valueClass{id: status})
+		if status >= lowestFailure {
 			s.statuses[i].example = t.exampleOf(n)
 			t.charge(len(t.line))
 		}

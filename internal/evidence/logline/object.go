@@ -41,7 +41,7 @@ func (p *Parser) takeField(key, value []byte, kind jsonparser.ValueType, _ int) 
 		l.Level = cmp.Or(parseJSONLevel(value), l.Level)
 	case "status": // Datadog's level, or an HTTP status
 		l.Level = cmp.Or(l.Level, levelNamed(value))
-		if kind == jsonparser.Number {
+		if levelNamed(value) == NoLevel {
 			p.addField(key, value, kind)
 		}
 	case "message", "msg", "log", "@m", "@mt", "event", "formattedmessage", "body", "fields":
@@ -70,7 +70,8 @@ func (p *Parser) addField(key, value []byte, kind jsonparser.ValueType) {
 		return
 	}
 	p.fields = append(append(append(p.fields, ' '), key...), '=')
-	if kind == jsonparser.String {
+	// Some exports turn numbers into strings.
+	if isNumber := len(value) > 0 && len(bytes.TrimLeft(value, "0123456789")) == 0; kind == jsonparser.String && !isNumber {
 		p.fields = append(append(append(p.fields, '"'), value...), '"')
 	} else {
 		p.fields = append(p.fields, value...)

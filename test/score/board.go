@@ -153,7 +153,7 @@ func (j *judge) gradeAndLog(t *testing.T, mode string) grade {
 	if *transcripts != "" {
 		j.writeTranscript(t, mode, j.Run)
 		if mode == FullMode && j.Fault != "" {
-			measureAnswer(t, name, string(j.explanation))
+			measureAnswers(t, name, string(j.explanation))
 		}
 	}
 	g := j.run()
@@ -162,6 +162,11 @@ func (j *judge) gradeAndLog(t *testing.T, mode string) grade {
 	}
 	for _, summary := range g.classic.wrong {
 		t.Logf("%s: certain and wrong: %s", name, summary)
+	}
+	for _, c := range g.claims {
+		if c.confidence == "likely" && (c.isProblem || c.isExplanation) && !c.isTrue {
+			t.Logf("%s: likely and wrong: %s", name, c)
+		}
 	}
 	if g.verdict != right {
 		t.Logf("%s: %s: the cause is one of %v, and the claims are %v", name, g.verdict, j.Causes, g.claims)

@@ -42,12 +42,21 @@ func checkScreen(t *testing.T, scenario, answer string) (rows int) {
 	return rows
 }
 
-// measureAnswer is like checkScreen, and collects the answer's length. Labels, figures and commands count as words.
-func measureAnswer(t *testing.T, scenario, answer string) {
-	rows := checkScreen(t, scenario, answer)
+// oneAnswer matches an answer from its severity to its footer. A scenario with a subject has two, and warnings can precede them.
+var oneAnswer = regexp.MustCompile(`(?ms)^[A-Z]+  .*?^More: .*?\n`)
+
+// measureAnswers calls checkScreen for each answer in a transcript, and collects their lengths. Labels, figures and commands count as words.
+func measureAnswers(t *testing.T, scenario, output string) {
+	answers := oneAnswer.FindAllString(output, -1)
+	if answers == nil {
+		answers = []string{output}
+	}
 	answerLengths.Lock()
 	defer answerLengths.Unlock()
-	answerLengths.words, answerLengths.rows = append(answerLengths.words, len(strings.Fields(answer))), append(answerLengths.rows, rows)
+	for _, answer := range answers {
+		answerLengths.words = append(answerLengths.words, len(strings.Fields(answer)))
+		answerLengths.rows = append(answerLengths.rows, checkScreen(t, scenario, answer))
+	}
 }
 
 func checkAnswerLengths(t *testing.T) {

@@ -141,6 +141,8 @@ func (q *inquiry) compareRates() {
 	}
 	if slices.ContainsFunc(q.affected, func(p partition) bool { return p.ReadRate == 0 }) && q.lag.State != lag.Stalled && q.lagGrowth() > 0 {
 		r.consumed = r.produced - q.lagGrowth()
+	} else {
+		r.consumed = q.consumedInTurns(r.consumed, len(q.affected), len(ownersOf(q.affected)))
 	}
 	if r.consumed <= 0 || r.produced <= r.consumed {
 		return

@@ -139,6 +139,32 @@ func (d *diagnosis) lagGrowth() float64 {
 	return float64(last.Messages-first.Messages) * second / float64(last.At-first.At)
 }
 
+// consumedInTurns corrects the sum of the consume rates of some partitions. Each rate ends with that partition's last commit, so the
+// sum is too high if a member takes turns between them. They cannot have advanced faster than the whole group has.
+func (d *diagnosis) consumedInTurns(sum float64, partitionCount, ownerCount int) float64 {
+	if sum == 0 || partitionCount <= ownerCount {
+		return sum
+	}
+	var messages, seconds, commits float64
+	for _, f := range d.surroundings.lagDetail(d.ID).Flows {
+		if length := float64(f.Until-f.From) / second; f.Until > d.lag.At-growthWindow {
+			messages, seconds = messages+f.Consumed*length, seconds+length
+			if f.Consumed > 0 {
+				commits++
+			}
+		}
+	}
+	const minCommits = 3
+	if commits < minCommits || seconds < growthWindow/second {
+		return sum
+	}
+	measured := messages / seconds
+	if isWithinOneCommit := sum <= measured*(commits+1)/commits; isWithinOneCommit {
+		return sum
+	}
+	return measured
+}
+
 // isUnrated reports whether a partition has a backlog through which the group advances at an unknown rate.
 func isUnrated(p *lag.PartitionLag) bool { return p.State == lag.Behind && p.ReadRate == 0 }
 

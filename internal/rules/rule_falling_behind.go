@@ -24,9 +24,11 @@ var _ = define(rule{
 })
 
 func (d *diagnosis) checkFallingBehind() {
-	falling, rates, _ := d.inState(lag.FallingBehind)
+	falling, rates, count := d.inState(lag.FallingBehind)
 	if falling == nil {
 		falling, rates = d.fallingInTurns()
+	} else {
+		rates.Consumed = d.consumedInTurns(rates.Consumed, count, len(d.owners(falling)))
 	}
 	if falling != nil {
 		f := d.growingLag(falling, rates)

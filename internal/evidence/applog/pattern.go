@@ -148,7 +148,10 @@ func (one *candidate) addsTo(shown []candidate) bool {
 // mayLead reports whether a candidate says more than the report's first quote.
 func (c *comparison) mayLead(one *candidate, report *Report) bool {
 	if !c.hasProblem {
-		isFailure := one.kind == NewStatus || one.kind == NewLine && c.soundsBad(one.history)
+		// A busy server always has some failed requests, which a short baseline may lack.
+		const maxLinesPerFailure = 20
+		isFrequent := one.occurrences.pace() <= maxLinesPerFailure*max(1, one.all.pace())
+		isFailure := one.kind == NewStatus && isFrequent || one.kind == NewLine && c.soundsBad(one.history)
 		lasts := one.occurrences.count >= minRepeats && c.continues(one.occurrences)
 		return isFailure && lasts && one.level <= logline.Info && !one.isChatter && report.Concern < RecentErrors
 	}

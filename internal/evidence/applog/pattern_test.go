@@ -171,6 +171,7 @@ func TestLastLineOfAnEarlierRun(t *testing.T) {
 }
 
 func TestRecentFailuresOfAHealthyGroup(t *testing.T) {
+	busy := strings.Repeat(every(earlier, now, "INFO GET /items status=200"), 50)
 	const old = "ERROR the rates are not available"
 	const span = `ERROR sink{kind="sink" id=siem}:request{id=#}: vector::sinks::retries: `
 	for name, c := range map[string]struct {
@@ -185,6 +186,7 @@ func TestRecentFailuresOfAHealthyGroup(t *testing.T) {
 		},
 		"a status among old errors": {every(earlier, now, old) + changing("INFO sink: 200", "INFO sink: 401"), "sink: 401", OngoingErrors},
 		"an old error":              {every(earlier, now, old), old[len("ERROR "):], OngoingErrors},
+		"a rare status":             {busy + every(onset, now, "INFO GET /items status=404"), "", NoConcern},
 		"a harmless line":           {every(onset, now, "INFO cache refreshed"), "", NoConcern},
 		"a failure that ends":       {every(onset, onset.Add(time.Minute), "INFO upload failed"), "", NoConcern},
 	} {

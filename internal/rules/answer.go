@@ -34,6 +34,7 @@ func (d *diagnosis) finishText(f *Finding) {
 		f.Parts = d.partsOf(f)
 		f.Answer = f.Parts.Answer(now)
 		f.Instruction, f.Command = now.Finish(d.withPlatformNote(text.Remedy, text.Command)), d.commandLine(text.Command)
+		f.Instruction = joinSentences(f.Instruction, text.Command.Aside)
 	}
 	f.draft = *text
 	if f.addendum.Summary != "" {
@@ -72,7 +73,12 @@ func (d *diagnosis) partsOf(f *Finding) (all shortanswer.Parts) {
 		add = all.AddMomentary
 	}
 	add(shortanswer.Next, shortanswer.Essential, d.withPlatformNote(next, f.command))
-	add(shortanswer.Command, shortanswer.Essential, d.commandLine(f.command))
+	priority := shortanswer.Essential
+	if f.command.Aside != "" {
+		priority = shortanswer.Detail
+	}
+	add(shortanswer.Next, priority, f.command.Aside)
+	add(shortanswer.Command, priority, d.commandLine(f.command))
 	return all
 }
 
@@ -166,7 +172,7 @@ func (q *inquiry) describeCause(lead *judgment, all []judgment) (why shortanswer
 		return why
 	}
 	for i := 1; i < len(all) && all[i].verdict == rootcause.Supported; i++ {
-		if !all[i].isByComparison {
+		if isEffect := lead.isByComparison && all[i].isOnlyEffect; !all[i].isByComparison && !isEffect {
 			why.Add(shortanswer.Why, shortanswer.Detail, all[i].describe())
 		}
 	}

@@ -17,8 +17,7 @@ func (q *inquiry) nextStep(named []judgment) string { return strings.Join(q.step
 // It does not send the user to a log that they have supplied.
 func (q *inquiry) firstStep(named []judgment) (string, kafkacmd.Command) {
 	if step := q.stepAtMessage(); step != "" && named[0].Name == "badRecord" && named[0].check == "" {
-		intro, command := q.showMessages()
-		return step + " " + intro, command
+		return step, q.showMessages()
 	}
 	hasCheck := func(j judgment) bool { return j.Check != "" || j.check != "" }
 	if !q.hasClientLog() || hasCheck(named[0]) {
@@ -65,17 +64,20 @@ func (q *inquiry) stepAtMessage() string {
 	return ""
 }
 
-// showMessages returns the command that prints the suspected message, and the sentence that introduces it. Unless the application
-// commits each message, the one that fails may follow the committed offset.
-func (q *inquiry) showMessages() (intro string, _ kafkacmd.Command) {
+// showMessages returns the command that prints the suspected message. Unless the application commits each message, the one that
+// fails may follow the committed offset.
+func (q *inquiry) showMessages() kafkacmd.Command {
 	const habit, batch = 10, 10
 	first := q.compared().first
 	oldest := slices.MaxFunc(first, func(a, b partition) int { return cmp.Compare(a.Age.Likely, b.Age.Likely) })
-	if len(first) == 1 && q.commitOf(oldest.Partition).SingleSteps >= habit {
-		return "This prints the message:", kafkacmd.ShowMessages(oldest.Topic, oldest.Number, oldest.Committed, 1)
-	}
 	count := min(batch, cmp.Or(int(oldest.Messages), batch)) // the tool would wait for more
-	return "This prints the oldest waiting messages:", kafkacmd.ShowMessages(oldest.Topic, oldest.Number, oldest.Committed, count)
+	aside := "This prints the oldest waiting messages:"
+	if len(first) == 1 && q.commitOf(oldest.Partition).SingleSteps >= habit {
+		count, aside = 1, "This prints the message:"
+	}
+	command := kafkacmd.ShowMessages(oldest.Topic, oldest.Number, oldest.Committed, count)
+	command.Aside = aside
+	return command
 }
 
 func (q *inquiry) steps(named []judgment) []string {

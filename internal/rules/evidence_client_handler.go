@@ -72,7 +72,7 @@ var handlerFailureReported = &question{clientLog, func(q *inquiry) fact {
 	}
 	if e, found := q.failureAtOffset(clientfacts.Seek); found {
 		return q.reported(e, "the application keeps seeking back to "+e.position()+" to retry it").in(q.heldUpBy(e)).
-			leading().fixedBy(fixRetriedError)
+			leading().onlyEffect().fixedBy(fixRetriedError)
 	}
 	for _, kind := range handlerErrors {
 		e, found := q.standing(kind)
@@ -173,7 +173,7 @@ var crashReported = &question{clientLog, func(q *inquiry) fact {
 		}
 		// Several threads of one process may each fail once.
 		if e.Count > 1 && (!e.SparesProcess || e.Since > 0 && e.Last-e.Since > minGrace) {
-			return q.reported(e, "the application keeps crashing").leading()
+			return q.reported(e, "the application keeps crashing").leading().onlyEffect()
 		}
 		f := q.reported(e, "an uncaught error has ended the consumer").leading()
 		if e.SparesProcess {

@@ -61,8 +61,7 @@ var failsAtMessage = &question{currentState, func(q *inquiry) fact {
 	if len(c.first) > 1 && !q.sharesLeader(spared) || !q.hasIntactBacklog() {
 		return fact{isHint: true}
 	}
-	intro, command := q.showMessages()
-	return f.fixedBy("Fix the handler, or send such messages to a dead letter topic. " + intro).with(command)
+	return f.fixedBy("Fix the handler, or send such messages to a dead letter topic.").with(q.showMessages())
 }}
 
 // sharesLeader reports whether any of some partitions has the same leader as one that stopped first.
@@ -199,6 +198,27 @@ var mayOutlastPollInterval = &question{currentState, func(q *inquiry) fact {
 		return refuted("The owners left too soon to have exceeded their poll interval")
 	}
 	return observed("")
+}}
+
+// stayFitsPollInterval is false if the old owners left within their poll interval of the oldest waiting message. A member that works
+// through a backlog may have polled long before its last commit, but one that keeps up has not.
+var stayFitsPollInterval = &question{currentState, func(q *inquiry) fact {
+	c := q.compared()
+	waitingFrom := c.stoppedAt
+	for _, p := range c.first {
+		if p.Age.Likely == lag.None {
+			return fact{}
+		}
+		waitingFrom = min(waitingFrom, q.lag.At-p.Age.Likely)
+	}
+	leftTooSoon := len(c.incumbents) > 0 && every(c.incumbents, func(t tenure) bool {
+		t.from = waitingFrom - c.slack
+		return t.isFatal && t.endsBeforePollInterval()
+	})
+	if leftTooSoon && len(c.failed) == 0 && !q.mayMissHeartbeats() {
+		return refuted("The owners left too soon after the stop to have exceeded their poll interval")
+	}
+	return fact{}
 }}
 
 // standsAlone reports whether some partitions are all that has stalled, and their owners have not changed since.

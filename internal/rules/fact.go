@@ -84,6 +84,8 @@ type fact struct {
 	condition   string
 	// isProof is set if the client has named what is stalled. isRoot is set if the application's other faults can result from this one.
 	isProof, isRoot bool
+	// isOnlyEffect is set if the client shows that it keeps crashing or retrying, but not on what.
+	isOnlyEffect bool
 	// isAboutData is set if the client cannot read what it has fetched, which no fault of the coordinator can cause.
 	isAboutData bool
 	// pods is set if the fact is a cause that the pods show.
@@ -135,6 +137,7 @@ func (f fact) sharedAs(id string) fact        { f.sharedID = id; return f }
 func (f fact) fixedBy(fix string) fact        { f.fix = fix; return f }
 func (f fact) checkedBy(check string) fact    { f.check = check; return f }
 func (f fact) leading() fact                  { f.isRoot = true; return f }
+func (f fact) onlyEffect() fact               { f.isOnlyEffect = true; return f }
 func (f fact) aboutData() fact                { f.isAboutData = true; return f }
 func (f fact) with(c kafkacmd.Command) fact   { f.command = c; return f }
 func (f fact) at(p rootcause.Place) fact      { f.place = p; return f }

@@ -94,7 +94,7 @@ var applicationHypotheses = []hypothesis{{
 	// out too.
 	Name: "slowProcessing", Title: "processing that outlasts max.poll.interval.ms", Place: inApplication, Frequency: common,
 	Symptoms: symptoms{stalled, cannotJoin, rebalancing, slow}, Only: membersLeft, Requires: questions{mayPollLate, mayOutlastPollInterval},
-	Event: pollsLate, Proof: latePollsLogged, Logs: "an exceeded max.poll.interval.ms",
+	Scope: stayFitsPollInterval, Event: pollsLate, Proof: latePollsLogged, Logs: "an exceeded max.poll.interval.ms",
 	Reported: latePollsReported, Compared: attemptsReachPollInterval,
 }, {
 	// A static member stopped committing at about the time when a member with a new group.instance.id arrived, and its session has

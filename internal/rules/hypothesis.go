@@ -130,13 +130,25 @@ func (q *inquiry) judgeAll() (all []judgment) {
 }
 
 // yieldToTestimony withdraws the causes that rest on a comparison if the application's log or its pods show a cause. Those name the
-// fault itself, of which the comparison sees only the effect.
+// fault itself, of which the comparison sees only the effect. But if the failure follows one message, that explains a log of crashes
+// or retries, and the log's error goes with it.
 func yieldToTestimony(all []judgment) {
-	hasTestimony := slices.ContainsFunc(all, func(j judgment) bool {
-		return j.verdict == rootcause.Supported && !j.isByComparison && (j.clientEvent != 0 || j.pods != nil)
-	})
+	var testimony []*judgment
 	for i := range all {
-		if j := &all[i]; hasTestimony && j.isByComparison {
+		if j := &all[i]; j.verdict == rootcause.Supported && !j.isByComparison && (j.clientEvent != 0 || j.pods != nil) {
+			testimony = append(testimony, j)
+		}
+	}
+	if testimony == nil {
+		return
+	}
+	showsOnlyEffects := every(testimony, func(j *judgment) bool { return j.isOnlyEffect })
+	for i := range all {
+		switch j := &all[i]; {
+		case !j.isByComparison:
+		case showsOnlyEffects && j.Name == "badRecord":
+			j.clientEvent = testimony[0].clientEvent
+		default:
 			*j = judgment{hypothesis: j.hypothesis, fact: fact{title: j.title}, verdict: rootcause.CannotTell, fit: pointedTo}
 		}
 	}
@@ -171,6 +183,8 @@ func (j *judgment) depth(withPods bool) int {
 	case j.verdict == rootcause.RuledOut:
 		return 0
 	case !slices.ContainsFunc(inApplicationCatalog, func(h hypothesis) bool { return h.Name == j.Name }):
+		return 0
+	case j.isByComparison && j.clientEvent != 0: // it explains what the log shows
 		return 0
 	case j.isByComparison:
 		return 5

@@ -154,7 +154,7 @@ func (q *inquiry) describeChange() string {
 	case c.overlaps():
 		change = "New members joined before the old ones left, as in a rolling deployment."
 	case c.onset == beforeExpiry:
-		change = "The owners were removed about one session timeout after the stop, so they may have died then."
+		change = "The owners left " + humanize.Seconds(c.firstDeparture()-c.heldAt) + " after the stop, which is about one session timeout."
 	case q.leftCaughtUp(greatestAge):
 		change = "The owners left before any of the waiting messages was written."
 	default:

@@ -118,7 +118,7 @@ func describeOccurrences(clock humanize.Clock, count int64, since, last api.Time
 	switch {
 	case since == 0:
 		return text
-	case count == 1:
+	case count == 1, hasStopped && clock.Second(int64(since)) == clock.Second(int64(last)):
 		return text + ", at " + clock.Second(int64(since))
 	case hasStopped:
 		return text + " from " + clock.Second(int64(since)) + " to " + clock.Second(int64(last))

@@ -35,6 +35,8 @@ type Command struct {
 	configFlag string
 	// StrimziResource is the kind of resource from which Strimzi's operators would revert the command's change, or "".
 	StrimziResource string
+	// Aside, if not empty, is a sentence that introduces the command. The step is then complete without both.
+	Aside string
 }
 
 // Line returns the command as one line for a POSIX shell, or "" for the zero value.

@@ -76,6 +76,14 @@ func joinOf(member, group string) string {
 
 var started = once(joinedAt, joinOf("1", "billing"))
 
+func TestOngoingErrorPrecedesABurst(t *testing.T) {
+	const disconnect = "INFO [Consumer clientId=c, groupId=billing] Cancelled in-flight API_VERSIONS request due to node 1 being disconnected"
+	burst := strings.Repeat(once(onset, disconnect), 6)
+	quotes := report(t, started+burst+every(onset.Add(10*time.Second), now, "ERROR a.Committer - Failed to commit offsets")).Quotes
+	require.Len(t, quotes, 2)
+	assert.Contains(t, quotes[0].Lines[0], "Failed to commit offsets")
+}
+
 func TestWhatIsQuoted(t *testing.T) {
 	const failure = "ERROR a.Store - request # failed for customer c#"
 	chatter := every(joinedAt, now, "INFO GET /health 200")

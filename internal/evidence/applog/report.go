@@ -142,6 +142,7 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 	if q := report.Quotes; len(q) > 1 && q[0].Kind == facts.Seek && q[1].Kind.IsFromApplication() {
 		q[0], q[1] = q[1], q[0]
 	}
+	report.leadWithOngoingError()
 	r.addPatterns(report, quoted)
 	n := notes{Result: r, clock: clock, withText: withText}
 	if f := d.Problem(); f != nil && f.Differential != nil {
@@ -156,6 +157,15 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 	}
 	report.HasSeveralSources = len(n.ownLogs()) > 1
 	return report
+}
+
+// leadWithOngoingError puts an error that lasts as long as the problem before a burst that only its timing links to the problem.
+func (report *Report) leadWithOngoingError() {
+	q := report.Quotes
+	ongoing := slices.IndexFunc(q, func(q Quote) bool { return q.Since != 0 && !q.HasStopped && !q.Kind.IsRoutine() })
+	if report.HasProblem && ongoing > 0 && q[0].HasStopped && !q[0].IsLinked && !q[0].IsCrash {
+		q[0], q[ongoing] = q[ongoing], q[0]
+	}
 }
 
 func sourceName(s *stream, withText bool) string {

@@ -37,7 +37,8 @@ func (a *Alert) Word(date shortanswer.Dating) {
 		}
 	}
 	runExplain := "Run " + a.Explain + " to see the details."
-	a.Remedy, a.Command = a.Answer.Text(shortanswer.Next, date), a.Answer.Text(shortanswer.Command, date)
+	step := a.Answer.UpTo(shortanswer.Essential)
+	a.Remedy, a.Command = step.Text(shortanswer.Next, date), step.Text(shortanswer.Command, date)
 	if a.Remedy == "" {
 		refer(runExplain, "")
 	} else if a.ExplainsMore { // it comes first, because the step may end by introducing its command

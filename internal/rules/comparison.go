@@ -157,6 +157,28 @@ func (c *comparison) wasReplaced() bool {
 	return hasLeft && len(c.successors) > 0 && c.successors[0].from <= c.stoppedAt+deploymentGap
 }
 
+// ranContinuously reports whether the members and the traffic were steady until the stop. Members that have caught up are also stopped
+// by a scheduler, which does that all the time, and by an autoscaler, which waits for a pause in the traffic.
+func (c *comparison) ranContinuously() bool {
+	settled := period{c.stoppedAt - hour, c.stoppedAt - deploymentGap}
+	hasTurnover := slices.ContainsFunc(c.stays, func(s *stay) bool { return s.left != nil && settled.has(s.left.At) })
+	hasOldMember := slices.ContainsFunc(c.incumbents, func(t tenure) bool { return t.joinedAt < settled.until })
+	return hasOldMember && !hasTurnover && c.heldAt <= c.stoppedAt+c.slack
+}
+
+// shutdownGrace is the default of terminationGracePeriodSeconds in Kubernetes, and of stopTimeout in Amazon ECS.
+const shutdownGrace = 30 * second
+
+// mayHaveShutDown reports whether the old members outlived the stop by no more than a graceful shutdown takes.
+func (c *comparison) mayHaveShutDown() bool {
+	return c.onset == underOldMembers && period{c.heldAt, c.heldAt + shutdownGrace}.has(c.firstDeparture())
+}
+
+// wasHandedOver reports whether the old owners stayed in the group when they lost the partitions.
+func (c *comparison) wasHandedOver() bool {
+	return every(c.incumbents, func(t tenure) bool { return !t.isFatal })
+}
+
 // overlaps reports whether a new member joined before any old member had left, as in a rolling update, and then failed.
 func (c *comparison) overlaps() bool {
 	followsDeparture := func(s *stay) bool {
@@ -186,8 +208,17 @@ func (c *comparison) hasNew(attribute func(*stay) string) bool {
 			return isOld && attribute(s) == value
 		})
 	}
-	values := distinct(newcomers, attribute)
-	return len(c.incumbents) > 0 && len(values) < len(newcomers) && every(values, isNew)
+	restarts, firstLeft := 0, make(map[string]int64)
+	for _, s := range newcomers {
+		leftAt, isKnown := firstLeft[attribute(s)]
+		if isKnown && leftAt <= s.joinedAt {
+			restarts++
+		} else if !isKnown && s.left != nil {
+			firstLeft[attribute(s)] = s.left.At
+		}
+	}
+	isKept := restarts > 0 && 2*restarts >= len(newcomers) // an address may also recur by chance
+	return len(c.incumbents) > 0 && isKept && every(distinct(newcomers, attribute), isNew)
 }
 
 func (c *comparison) hasNewHosts() bool { return c.hasNew(func(s *stay) string { return s.Host }) }

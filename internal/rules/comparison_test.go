@@ -33,9 +33,22 @@ type turnover struct {
 	isStatic, keepsID bool
 	// survives is set if the first successor is still a member.
 	survives bool
+	// hasTwoConsumers splits each member into two, which share its host and its partitions.
+	hasTwoConsumers bool
 }
 
 const failedAttempts = 4
+
+// halfOf returns a member that joins or leaves like m, with some of its partitions.
+func halfOf(m rebalance.Member, suffix string, numbers ...int32) rebalance.Member {
+	m.MemberID += suffix
+	if m.Joined {
+		m.After = orders(numbers...)
+	} else {
+		m.Before = orders(numbers...)
+	}
+	return m
+}
 
 func (c turnover) apply(d *diagnosis) {
 	d.addReaderAhead()
@@ -51,8 +64,12 @@ func (c turnover) apply(d *diagnosis) {
 	all := orders(0, 1, 2, 3, 4, 5, 6, 7)
 	d.Members, d.rebalances = nil, nil
 	bump := func(at int64, m rebalance.Member) {
+		members := []rebalance.Member{m}
+		if c.hasTwoConsumers {
+			members = []rebalance.Member{halfOf(m, "a", 0, 1, 2, 3), halfOf(m, "b", 4, 5, 6, 7)}
+		}
 		d.rebalances = slices.Insert(d.rebalances, 0, &rebalance.Rebalance{
-			Type: groups.Classic, PreviousEpoch: int32(len(d.rebalances)), StartedAt: at, CompletedAt: at, Members: []rebalance.Member{m},
+			Type: groups.Classic, PreviousEpoch: int32(len(d.rebalances)), StartedAt: at, CompletedAt: at, Members: members,
 		})
 	}
 	stay := func(id, host string, from, until int64) {
@@ -140,7 +157,43 @@ var comparisonCases = map[string]comparisonCase{
 		change:   turnover{quietFor: 4 * minute, oldStays: minute, firstJoins: 3*minute + 5*second, lasts: 2 * second, newHost: "/10.0.0.9"}.apply,
 		suspects: unsettled,
 	},
-	"the old member runs on, and new ones die at once": {change: turnover{oldStays: 90 * second, lasts: 2 * second}.apply, leads: "application"},
+	"an autoscaler restarts a consumer within 2 minutes, for a message that it fails on": {
+		change: turnover{quietFor: 90 * second, oldStays: minute, firstJoins: 35 * second, lasts: 2 * second}.apply, suspects: unsettled,
+	},
+	"a consumer is evicted, and its new pod keeps dying": {
+		change: turnover{oldStays: 46 * second, lasts: 46 * second, newHost: "/10.0.0.9"}.apply, suspects: unsettled,
+	},
+	"every restart is on a new host, with two consumers": {
+		change: turnover{oldStays: second, lasts: 2 * second, newHost: "*", hasTwoConsumers: true}.apply, suspects: "deployment application",
+	},
+	"the sole old member runs on, and new ones die at once": {
+		change: turnover{oldStays: 90 * second, lasts: 2 * second}.apply, suspects: "application brokerUnreachable",
+	},
+	"the old members run on, and new ones die at once": {
+		change: turnover{oldStays: 90 * second, lasts: 2 * second, hasTwoConsumers: true}.apply, leads: "application",
+	},
+	"the old members shut down slowly, and new ones die at once": {
+		change: turnover{oldStays: 25 * second, lasts: 2 * second, hasTwoConsumers: true}.apply, suspects: "application deployment",
+	},
+	"owners die on all partitions but one": {
+		change: turnover{stalled: []int{0, 1, 2, 3, 4, 5, 6}, oldStays: second, lasts: 2 * second}.apply, suspects: "badRecord application brokerUnreachable",
+	},
+	"one partition stalls, and its member has just restarted": {
+		change: turnover{stalled: []int{2}, oldStays: onsetAgo - 8*second, survives: true}.apply, suspects: "badRecord slowProcessing memberStopped",
+	},
+	"one partition stalls, and its second owner has just left": {
+		change: func(d *diagnosis) {
+			turnover{stalled: []int{2}, oldStays: 4 * minute, survives: true}.apply(d)
+			d.Type, d.State, d.Classic = groups.Consumer, groups.Reconciling, nil
+			d.Members[0].ID, d.Members[0].Classic = "other", nil
+			d.Members[0].Assigned, d.Members[0].Target = orders(4, 5, 6, 7), d.Members[0].Assigned
+			d.rebalances = slices.Insert(d.rebalances, 0, &rebalance.Rebalance{
+				Type: d.Type, PreviousEpoch: 5, StartedAt: now - second,
+				Members: []rebalance.Member{{MemberID: "new", Before: orders(0, 1, 2, 3), Left: true, AdvancedAt: now - second}},
+			})
+		},
+		suspects: "badRecord slowProcessing memberStopped",
+	},
 	"the old member may have been killed, and new ones leave at once": {
 		change: turnover{oldStays: 46 * second, lasts: 2 * second}.apply, suspects: "application deployment",
 	},

@@ -116,7 +116,7 @@ func (j *judgment) describe() string {
 	case j.condition != "":
 		return j.conditional()
 	}
-	return cmp.Or(j.fullText(), "The brokers do not show this.")
+	return cmp.Or(j.fullText(), "The brokers cannot confirm or exclude this.")
 }
 
 func (q *inquiry) candidate(j *judgment, isSuspect bool) rootcause.Candidate {

@@ -58,10 +58,13 @@ var failsAtMessage = &question{currentState, func(q *inquiry) fact {
 		return f
 	}
 	// Partitions with one leader arrive in one fetch response, so a message can hold up all of them. So can that leader.
-	if len(c.first) > 1 && !q.sharesLeader(spared) || !q.hasIntactBacklog() {
+	mayBeLeader := len(c.first) > 1 && !q.sharesLeader(spared)
+	// A few partitions may just avoid the failing code, and a Kafka Streams task takes its state along to each owner.
+	mayBeHandler := len(c.first) > len(c.spared) || q.isStreams()
+	if mayBeLeader || mayBeHandler || !q.hasIntactBacklog() {
 		return fact{isHint: true}
 	}
-	return f.fixedBy("Fix the handler, or send such messages to a dead letter topic.").with(q.showMessages())
+	return f.fixedBy("Fix the handler. Use a dead letter topic only if the message itself is at fault.").with(q.showMessages())
 }}
 
 // sharesLeader reports whether any of some partitions has the same leader as one that stopped first.
@@ -74,7 +77,7 @@ func (q *inquiry) sharesLeader(others []*lag.PartitionLag) bool {
 // others. A restart ends a pause, and a fault in the client's state.
 func (q *inquiry) outlastsRestart() bool {
 	c := q.compared()
-	isAlone := len(q.affected) == 1 && q.hasHealthySibling(q.affected[0])
+	isAlone := len(q.affected) == 1 && q.affected[0].owner != nil && q.hasHealthySibling(q.affected[0])
 	if !isAlone || c.onset != underOldMembers || q.isStreams() {
 		return false
 	}
@@ -104,12 +107,14 @@ func (c *comparison) failsEverywhere() bool {
 var releaseFits = &question{currentState, func(q *inquiry) fact {
 	c := q.compared()
 	if !c.failsEverywhere() || c.onset != withDeparture && c.onset != beforeExpiry {
-		return fact{}
+		return fact{isPlausible: c.failsEverywhere() && c.mayHaveShutDown()}
 	}
 	if q.wasDeployed() && q.ask(clusterServes).is == isTrue {
-		return event("the release "+ago(c.stoppedAt)+" is faulty", "").fixedBy("Roll it back. " + doNotSkip)
+		// A node drain replaces members in the same way as a release.
+		return event("the deployment "+ago(c.stoppedAt)+" is faulty", "").
+			fixedBy("If it was a release, roll it back. Otherwise, find out why the new members exit. " + doNotSkip)
 	}
-	isNoCrash := c.stoppedBeforeHandover() || c.failsDifferently() || q.leftCaughtUp(likelyAge)
+	isNoCrash := c.stoppedBeforeHandover() || c.failsDifferently() || c.ranContinuously() && q.leftCaughtUp(likelyAge)
 	fitsBest := c.onset == withDeparture && isNoCrash || q.wasDeployed() || c.hasNewClientIDs()
 	return fact{isHint: fitsBest && c.wasReplaced(), isPlausible: true}.
 		checkedBy("If a deployment began then, roll it back. Otherwise, find out why the process exits. " + doNotSkip)
@@ -122,8 +127,10 @@ func (q *inquiry) wasDeployed() bool {
 	if !c.wasReplaced() {
 		return false
 	}
-	wasShutDown := c.onset == withDeparture && q.leftCaughtUp(greatestAge)
-	return wasShutDown || c.overlaps() || c.hasNewHosts()
+	wasShutDown := c.onset == withDeparture && c.ranContinuously() && q.leftCaughtUp(greatestAge)
+	// One message can get its consumer evicted, which also moves that consumer to another host.
+	mayBeEvicted := c.onset == beforeExpiry && !c.stoppedBeforeHandover()
+	return wasShutDown || c.overlaps() || c.hasNewHosts() && !mayBeEvicted
 }
 
 func likelyAge(p partition) int64   { return p.Age.Likely }
@@ -155,6 +162,10 @@ var sharedFaultFits = &question{currentState, func(q *inquiry) fact {
 	f := event("a dependency has failed, or the message format has changed", "")
 	f.title = "a failed dependency"
 	if q.ask(allBlocked).is == isTrue && q.connector() == "" {
+		if mayShareProcess := len(distinct(c.first, hostOf)) == 1; mayShareProcess {
+			return event("something that the members share has failed, such as a dependency or their process", "").
+				fixedBy("Check the systems that the application calls, and take a thread dump. " + doNotSkip)
+		}
 		return f.fixedBy("Check the systems that the application calls. " + doNotSkip)
 	}
 	if !c.failsEverywhere() {
@@ -163,7 +174,9 @@ var sharedFaultFits = &question{currentState, func(q *inquiry) fact {
 	f = f.fixedBy(q.stepAtExit() + " " + doNotSkip)
 	mayHaveRunOn := c.onset == underOldMembers || c.onset == beforeExpiry
 	fitsBest := mayHaveRunOn && (c.stoppedBeforeHandover() || c.failsDifferently()) && !q.wasDeployed() && !c.hasNewHosts()
-	if fitsBest && c.onset == underOldMembers && q.ask(clusterServes).is == isTrue {
+	// A single old member may have met one message.
+	ranOn := c.onset == underOldMembers && c.stoppedBeforeHandover() && !c.mayHaveShutDown()
+	if fitsBest && ranOn && q.ask(clusterServes).is == isTrue {
 		return f
 	}
 	return fact{isHint: fitsBest, isPlausible: true, title: f.title, check: f.fix}
@@ -181,6 +194,9 @@ var sinkBlockedEverywhere = &question{currentState, func(q *inquiry) fact {
 var attemptsReachPollInterval = &question{currentState, func(q *inquiry) fact {
 	c := q.compared()
 	switch {
+	case c.attemptsAll(func(t tenure) bool { return t.left.NoPollInterval && t.endsWithRebalanceTimeout() }):
+		return fact{isPlausible: true, title: "processing that outlasts a timeout"}.
+			checkedBy("Check how long the handler takes, and which timeout in the application ends it.")
 	case !c.attemptsAll(tenure.endsWithPollInterval):
 		return fact{isPlausible: c.attemptsAll(tenure.endsWithRebalanceTimeout)}
 	case c.isTied():

@@ -171,7 +171,8 @@ func (q *inquiry) heartbeatsToLeader(p partition) bool {
 // hasHealthySibling reports whether a partition's owner advances in another partition of the same topic and leader, which leaves
 // only the partition itself to differ.
 func (q *inquiry) hasHealthySibling(p partition) bool {
-	return q.hasSteadyMembers() && slices.ContainsFunc(q.healthy, func(h partition) bool {
+	isOwned := p.owner != nil || q.Type == groups.Share
+	return isOwned && q.hasSteadyMembers() && slices.ContainsFunc(q.healthy, func(h partition) bool {
 		hasSamePath := h.leader == p.leader && h.source == p.source
 		return h.owner == p.owner && h.Topic == p.Topic && (hasSamePath || q.heartbeatsToLeader(p))
 	})

@@ -98,6 +98,8 @@ func (q *inquiry) describeScope() string {
 		return stopped + ", with no change of members."
 	case q.wasDeployed():
 		return fmt.Sprintf("%s when the %s %s replaced.", stopped, owners, were)
+	case c.onset == withDeparture && c.wasHandedOver():
+		return stopped + " at a change of owners."
 	case c.onset == withDeparture:
 		return fmt.Sprintf("%s when the old %s left.", stopped, owners)
 	case c.onset == beforeExpiry:
@@ -154,7 +156,9 @@ func (q *inquiry) describeChange() string {
 	case c.overlaps():
 		change = "New members joined before the old ones left, as in a rolling deployment."
 	case c.onset == beforeExpiry:
-		change = "The owners left " + humanize.Seconds(c.firstDeparture()-c.heldAt) + " after the stop, which is about one session timeout."
+		change = "The owners left " + humanize.Seconds(c.firstDeparture()-c.heldAt) + " after the stop, which fits their session timeout."
+	case c.wasHandedOver():
+		change = "The partitions were handed over when they stopped."
 	case q.leftCaughtUp(greatestAge):
 		change = "The owners left before any of the waiting messages was written."
 	default:
@@ -174,8 +178,10 @@ func (q *inquiry) describeOutcome() string {
 	switch {
 	case len(c.successors) == 0:
 		return ""
+	case len(c.failed) == 0 && q.now-c.successors[0].from < max(lateCommitLimit, c.slack): // its first commit is not due yet
+		return ""
 	case len(c.failed) == 0:
-		return "A change of owner did not help."
+		return "No later owner advanced there."
 	case !c.isLooping():
 		return "One later owner lasted " + humanize.Seconds(max(c.failed[0].lasted(), second)) + "."
 	}
@@ -199,7 +205,7 @@ func (q *inquiry) describeOutcome() string {
 	case c.attemptsAll(tenure.endsAtOnce):
 		return fmt.Sprintf("%s left within %s.", owners, humanize.Seconds((longest/second+1)*second))
 	case c.attemptsAll(tenure.endsWithSession):
-		return lasted + ", one session timeout, so they probably died or froze at once."
+		return lasted + ". They may have died early, because the session timeout is " + humanize.Millis(recent[0].left.Session.Ms) + "."
 	case isUniform && len(recent) > minAttempts:
 		return lasted + ", which suggests a timeout or a liveness probe."
 	}

@@ -53,7 +53,7 @@ func describeOlder(clock humanize.Clock, log *applog.Report) string {
 var logConcerns = map[applog.Concern]string{
 	applog.RepeatedWarnings: "log has repeated warnings",
 	applog.RepeatedDrops:    "log reports dropped or skipped messages",
-	applog.NewFailures:      "log has begun to report failures",
+	applog.NewFailures:      "log has new lines that may report failures",
 	applog.SomeErrors:       "log has errors",
 	applog.OngoingErrors:    "log ends with errors",
 	applog.RecentErrors:     "log ends with errors that began recently",

@@ -125,7 +125,9 @@ func (p *parts) describeOther(f *api.Finding) string {
 // addHabits adds what is normal for the group, and what the group rules expect of it.
 func (p *parts) addHabits(g *api.Group) {
 	lines := g.Describe(p.t)
-	if lines.Usually != "" && !p.hasSaid("It usually ") { // a finding quotes the habit that matters
+	// The restarts of a crash loop look like the runs of a job, so they distort the habit.
+	isInCrashLoop := g.Diagnosis != nil && slices.ContainsFunc(g.Diagnosis.Findings, func(f api.Finding) bool { return f.Kind == "crashLoop" })
+	if lines.Usually != "" && !isInCrashLoop && !p.hasSaid("It usually ") { // a finding quotes the habit that matters
 		p.add("Habit", "It usually "+lines.Usually+".")
 	}
 	p.add("Rules", ruleLines(g)...)

@@ -16,7 +16,7 @@ func attempts(t *display.Text, c *api.Comparison) {
 	for i, a := range c.Attempts {
 		members[i] = wording.GroupMember{ID: a.MemberID, InstanceID: a.InstanceID, ClientID: a.ClientID, Host: a.Host}
 	}
-	rows := [][]string{bold(t, []string{"MEMBER", "ASSIGNED", "LASTED", "ADVANCED ELSEWHERE"})}
+	rows := [][]string{bold(t, []string{"MEMBER", "ASSIGNED", "OWNED FOR", "ADVANCED ELSEWHERE"})}
 	for i, name := range wording.MembersInBrief(members...) {
 		a, from := &c.Attempts[i], "-"
 		if a.From != nil {

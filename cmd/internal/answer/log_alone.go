@@ -85,7 +85,7 @@ func describeReading(r *rules.LogReading, isOfThread bool, whose string, log *ap
 	case r.Event > 0:
 		return "The log" + whose + " reports " + r.Reported + ", but not as its latest state."
 	case log.Lead != nil:
-		return "The log" + whose + " has begun to report failures below the warning level."
+		return "The log" + whose + " has new lines below the warning level that may report failures."
 	case len(log.Quotes) > 0:
 		return "The log" + whose + " has errors or warnings, but no recognized fault at its end."
 	case log.HasLog:

@@ -95,7 +95,7 @@ func TestNewFailureAtInfoIsQuoted(t *testing.T) {
 	line := "explain payments --server " + recorded.Serve(t, recorded.SixGroups) + " --client-log " + path
 
 	got := runJSON[answer.Explanation](t, line).Answer
-	assert.Equal(t, "The brokers show no problem in payments, but its log has begun to report failures.", got.What)
+	assert.Equal(t, "The brokers show no problem in payments, but its log has new lines that may report failures.", got.What)
 	assert.Contains(t, got.Log, "A new status code, 10 times")
 	assert.Equal(t, []string{"the sink returned 401"}, got.Quote)
 	assert.Equal(t, cli.OK, runLine(line).code)

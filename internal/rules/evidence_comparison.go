@@ -222,7 +222,7 @@ var stayFitsPollInterval = &question{currentState, func(q *inquiry) fact {
 	c := q.compared()
 	waitingFrom := c.stoppedAt
 	for _, p := range c.first {
-		if p.Age.Likely == lag.None {
+		if p.State != lag.Stalled || p.Age.Likely == lag.None {
 			return fact{}
 		}
 		waitingFrom = min(waitingFrom, q.lag.At-p.Age.Likely)

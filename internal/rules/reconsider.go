@@ -71,7 +71,7 @@ func Reconsider(e *Earlier, pods *podfacts.Facts) Conclusion {
 		if j.pods != nil {
 			candidate = rootcause.Candidate{Cause: j.Name, Title: j.Title, Verdict: j.verdict, Evidence: j.describe(), Confirm: cmp.Or(j.check, j.Check)}
 		}
-		candidate.IsSuspect = false
+		candidate.Verdict, candidate.IsSuspect = j.verdict, false
 		c.Candidates = append(c.Candidates, candidate)
 	}
 	if lead := &all[0]; lead.pods != nil {
@@ -96,7 +96,9 @@ func (q *inquiry) recall(candidates []rootcause.Candidate) (all []judgment, byNa
 		}
 		byName[c.Cause] = c
 		if q.observationOf(h).is != isTrue {
-			all = append(all, judgment{hypothesis: h, verdict: c.Verdict, isProven: c.IsProven})
+			// A candidate does not say what supports it. Without a proof or a log, these causes show only the shape of a fault.
+			isByComparison := c.Verdict == rootcause.Supported && h.Compared != nil && !c.IsProven && q.finding.ClientEvent == 0
+			all = append(all, judgment{hypothesis: h, verdict: c.Verdict, isProven: c.IsProven, isByComparison: isByComparison})
 		}
 	}
 	for i := range catalog {
@@ -104,6 +106,7 @@ func (q *inquiry) recall(candidates []rootcause.Candidate) (all []judgment, byNa
 			all = append(all, q.judgeHypothesis(&catalog[i]))
 		}
 	}
+	yieldToTestimony(all)
 	rank(all, func(_, _ judgment) int { return 0 })
 	return all, byName
 }

@@ -99,7 +99,7 @@ func TestNewFailureAtInfoIsQuoted(t *testing.T) {
 	assert.Contains(t, got.Log, "A new status code, 10 times")
 	assert.Equal(t, []string{"the sink returned 401"}, got.Quote)
 	assert.Equal(t, cli.OK, runLine(line).code)
-	assert.Regexp(t, `(?s)A new status code.*> the sink returned 401.*Compared with the log from`, runLine(line+" -o wide").stdout)
+	assert.Regexp(t, `(?s)A new status code.*> the sink returned 401.*against the log from`, runLine(line+" -o wide").stdout)
 	assert.NotContains(t, runLine(line+" -o json --client-log-quotes=false").stdout, "the sink")
 }
 

@@ -13,12 +13,9 @@ import (
 )
 
 func (s *Sidecar) newDiskWatcher() *diskwatch.Watcher {
-	c := diskwatch.Config{Node: s.node, Volumes: s.config.Volumes, View: s.View, Testimony: s.testimony}
+	c := diskwatch.Config{Node: s.node, Volumes: s.config.Volumes, View: s.View, Testimony: s.testimony, Broker: s.diskRequestors()}
 	if c.Volumes == nil {
 		c.Volumes = volume.Local{}
-	}
-	if s.clients.queries != nil {
-		c.Broker = func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(s.clients.queries, id) }
 	}
 	if s.node == kafka.NoNode {
 		return diskwatch.New(c)
@@ -33,4 +30,16 @@ func (s *Sidecar) newDiskWatcher() *diskwatch.Watcher {
 		}
 	}
 	return diskwatch.New(c)
+}
+
+func (s *Sidecar) newDiskRefresher() *diskwatch.Refresher {
+	return &diskwatch.Refresher{Broker: s.diskRequestors(), Testimony: s.testimony}
+}
+
+// diskRequestors returns nil if there is no connection to the brokers.
+func (s *Sidecar) diskRequestors() func(kafka.NodeID) kmsg.Requestor {
+	if s.clients.queries == nil {
+		return nil
+	}
+	return func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(s.clients.queries, id) }
 }

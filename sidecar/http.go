@@ -63,8 +63,10 @@ func (s *Sidecar) newServer() (*server, error) {
 	o.Tallies = func(since, until int64) iter.Seq2[*rebalance.Tally, error] { return s.pipeline.Tallies(since, until) } // the pipeline is opened later
 	o.Lag, o.Ends, o.Commits = s.Lag, s.answerPeer, s.commits
 	o.Traffic = s.serveTraffic
+	o.Disks = s.newDiskRefresher().Disks
 	if s.readsEnds() {
-		o.TopicSizes = (&topicprobe.Sizer{NewReader: s.endsReader}).Sizes
+		sizer := &topicprobe.Sizer{NewReader: s.endsReader}
+		o.TopicSizes, o.PartitionSizes = sizer.Sizes, sizer.PartitionSizes
 		o.SampleTraffic = func(ctx context.Context, v *pipeline.View, topics []image.Topic) []*api.TopicTraffic {
 			if s.sampleTraffic == nil {
 				return nil

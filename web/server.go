@@ -23,6 +23,7 @@ import (
 	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
@@ -67,6 +68,10 @@ type Options struct {
 	Traffic func(ctx context.Context, request []byte) ([]byte, error)
 	// TopicSizes measures some topics, sorted by name, on the leaders that this process is responsible for. It may be nil.
 	TopicSizes func(context.Context, *pipeline.View, []image.Topic) api.LeaderSizes
+	// PartitionSizes is the same for some partitions. It may be nil. problem says why some are missing, if that is known.
+	PartitionSizes func(context.Context, *pipeline.View, []lag.Partition) (_ map[lag.Partition]int64, problem string)
+	// Disks returns a recent reading of a broker's log directories. Both the function and its result may be nil.
+	Disks func(context.Context, kafka.NodeID) *testimony.Disks
 	// SampleTraffic measures the traffic of some topics, sorted by name, in a process that does not watch it. Both the function
 	// and its result may be nil.
 	SampleTraffic func(context.Context, *pipeline.View, []image.Topic) []*api.TopicTraffic

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/answer/safety"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/process/textfile"
 	"github.com/kraftside/kraftside/pipeline"
@@ -26,6 +26,10 @@ type whatifDetails struct {
 	api.Harm
 	Examined      []api.Examined
 	DeletedTopics []api.DeletedTopic
+	// These belong to the first page. Checks is nil if the sidecar's release has no verdict.
+	Checks  []api.SafetyCheck
+	Copying *api.Copying
+	Sizes   api.LeaderSizes
 }
 
 // whatif handles /v1/whatif, which takes a list of changes and returns the groups that they affect. The request is also
@@ -73,6 +77,9 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	details := map[kafka.NodeID]*whatifDetails{v.NodeID: {
 		Harm: api.NewHarm(v, plan), Examined: api.NewExamined(v), DeletedTopics: s.topicUsers(v).Deleting(changes),
 	}}
+	if !p.hasAfter {
+		s.measurePlan(r, v, plan, changes, details[v.NodeID])
+	}
 	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
 		part, err := parseGroups(a, p)
 		theirs := new(whatifDetails)
@@ -97,10 +104,25 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		}))
 	}
 	partial := len(page.Missing)+len(page.Loading)+len(page.NotCurrent) > 0
-	summarizeOutages(harm.Outages, examined, !partial && !isLocal(r))
-	writeJSON(w, http.StatusOK, api.Whatif[json.RawMessage]{
+	for i := range harm.Outages {
+		harm.Outages[i].Summary = safety.OutageSummary(&harm.Outages[i], examined, !partial && !isLocal(r))
+	}
+	out := api.Whatif[json.RawMessage]{
 		Harm: harm, DeletedTopics: deleted, Groups: page.Groups, Examined: examined, Completeness: page.Completeness, Next: page.Next,
-	})
+	}
+	switch own := details[v.NodeID]; {
+	case p.hasAfter:
+	case isLocal(r):
+		out.Checks, out.Copying, out.Sizes = own.Checks, own.Copying, own.Sizes
+	default:
+		facts := safety.Facts{
+			Changes: changes, Harm: harm, Completeness: page.Completeness, Deleted: deleted, Examined: examined,
+			MovedCoordinators: safety.MovedCoordinators(plan, changes),
+		}
+		s.mergeFacts(r, v, &facts, details, roles.Cluster.Broker)
+		out.Safety, out.Copying = safety.Decide(&facts), facts.Copying
+	}
+	writeJSON(w, http.StatusOK, out)
 	return nil
 }
 
@@ -122,26 +144,6 @@ func (s *Server) hiddenByACLs(v *pipeline.View) []api.Missing {
 		Broker: kafka.NoNode, Hidden: true,
 		Error: "ACLs may hide " + humanize.And(hidden) + " that the plan affects; grant kraftside DESCRIBE on all of them",
 	}}
-}
-
-// summarizeOutages sets the summary of each outage. The summaries count the affected groups only if complete is true,
-// which means that examined covers the whole cluster and is current.
-func summarizeOutages(outages []api.Outage, examined []api.Examined, complete bool) {
-	var groups map[int32]int
-	if complete {
-		groups = make(map[int32]int)
-		for _, e := range examined {
-			groups[e.OffsetsPartition] = e.Groups
-		}
-	}
-	for i := range outages {
-		o := &outages[i]
-		facts := wording.PredictedOutage{Kind: string(o.Kind), Partitions: o.Partitions.Count, Until: o.Until, Groups: groups}
-		for _, p := range o.Partitions.First {
-			facts.Listed = append(facts.Listed, p.Partition)
-		}
-		o.Summary = wording.OutageSummary(facts)
-	}
 }
 
 // readBody reads a request body of at most maxPlanBytes. The what argument names the body in error messages.

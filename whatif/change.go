@@ -43,7 +43,7 @@ var kinds = []string{
 // Change is one planned change. Fields that do not apply to its kind are omitted.
 type Change struct {
 	// Kind is the type of change, and determines which other fields are required:
-	//   - reassign: [Change.Plan].
+	//   - reassign: [Change.Plan], and optionally [Change.Throttle].
 	//   - addPartitions, createTopic: [Change.Topic] and [Change.Partitions].
 	//   - deleteTopic: [Change.Topic].
 	//   - rack: [Change.Broker] and [Change.Rack].
@@ -69,6 +69,8 @@ type Change struct {
 	// Plan is a reassignment in the JSON format of kafka-reassign-partitions. The HTTP API also accepts the text of
 	// such a file as a string.
 	Plan json.RawMessage `json:"plan,omitempty"`
+	// Throttle is the replication throttle that a reassignment will set, in bytes per second. It affects only the predicted duration.
+	Throttle int64 `json:"throttle,omitempty"`
 }
 
 // ChangeError identifies the change that makes a plan invalid.

@@ -37,6 +37,9 @@ func (b *builder) reassign(c *Change) error {
 	if len(c.Plan) == 0 {
 		return invalid("the change must include a reassignment plan")
 	}
+	if c.Throttle < 0 {
+		return invalid("the throttle must be a positive number of bytes per second")
+	}
 	r, err := ParseReassignment(c.Plan)
 	if err != nil {
 		return err

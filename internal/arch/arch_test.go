@@ -158,6 +158,10 @@ var layers = map[string]layer{
 		why:     "the single writer: feeds both logs, in bounded slices, to every stateful component",
 		imports: []string{"internal/facts/isrshrink", "internal/facts/lagarchive", "internal/evidence/connect", "brokerconfig", "metadatalog", "metadatalog/record", "internal/recordbatch", "internal/facts/baseline", "internal/answer/incident", "internal/process/rowvalue", "internal/evidence/pollreport", "image", "delta", "image/loader", "topichash", "groups", "groups/record", "groups/offsetslog", "rebalance", "history", "store", "internal/facts/storm"}},
 
+	"internal/facts/throttle": {why: "finds the replication throttles that apply to a replica", imports: []string{"brokerconfig", "image"}, pure: true},
+	"internal/answer/safety": {
+		why:     "decides whether a planned change is safe",
+		imports: []string{"brokerconfig", "findings", "health", "image", "internal/facts/throttle", "lag", "web/api", "whatif"}, pure: true},
 	"internal/answer/ownproblem": {
 		why:     "decides whether outdated data is kraftside's own problem",
 		imports: []string{"groups/offsetslog", "internal/answer/incident", "metadatalog", "pipeline"}},
@@ -174,7 +178,7 @@ var layers = map[string]layer{
 		imports: []string{"internal/rules", "internal/rules/rootcause", "internal/answer/incident", "image", "groups", "rebalance", "pipeline", "lag", "health"}, pure: true},
 	"internal/rules": {
 		why:     "the rule for each kind of finding, with its wording and manual, and the driver that runs the rules",
-		imports: []string{"internal/facts/isrshrink", "internal/facts/steady", "internal/answer/manualurl", "internal/facts/lagarchive", "internal/answer/nearest", "metadatalog/record", "internal/facts/aclset", "internal/facts/baseline", "internal/evidence/connect", "internal/rules/rootcause", "internal/answer/incident", "internal/facts/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag", "health", "internal/facts/storm", "internal/answer/namepattern"}, pure: true},
+		imports: []string{"internal/facts/throttle", "internal/facts/isrshrink", "internal/facts/steady", "internal/answer/manualurl", "internal/facts/lagarchive", "internal/answer/nearest", "metadatalog/record", "internal/facts/aclset", "internal/facts/baseline", "internal/evidence/connect", "internal/rules/rootcause", "internal/answer/incident", "internal/facts/measure", "brokerconfig", "delta", "history", "image", "groups", "rebalance", "pipeline", "lag", "health", "internal/facts/storm", "internal/answer/namepattern"}, pure: true},
 	"health": {
 		why:     "derives cluster problems from an image, including the brokers that are unsafe to restart",
 		imports: []string{"brokerconfig", "image", "metadatalog"}},
@@ -192,7 +196,7 @@ var layers = map[string]layer{
 	"web/ui": {why: "embeds and serves the web UI", imports: []string{"docs"}},
 	"web": {
 		why:     "HTTP server: health, metrics, and the JSON API for one sidecar or, through its peers, for all",
-		imports: []string{"brokerconfig", "internal/facts/lagarchive", "internal/answer/ownproblem", "internal/output/report", "internal/facts/authority", "internal/connection/loopback", "internal/process/pause", "findings", "health", "lag", "internal/process/reload", "web/api", "internal/process/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/output/display", "internal/answer/incident"}},
+		imports: []string{"internal/answer/safety", "brokerconfig", "internal/facts/lagarchive", "internal/answer/ownproblem", "internal/output/report", "internal/facts/authority", "internal/connection/loopback", "internal/process/pause", "findings", "health", "lag", "internal/process/reload", "web/api", "internal/process/textfile", "web/internal/timeline", "web/ui", "pipeline", "store", "image", "delta", "groups", "rebalance", "history", "whatif", "internal/output/display", "internal/answer/incident"}},
 	"web/webtest": {why: "a pipeline fed from lines of text, for tests of the code that serves its views", imports: []string{"*"}, testing: true},
 	"telemetry": {
 		why:     "OpenTelemetry metrics, and a trace, log record and log line for each rebalance",
@@ -260,16 +264,16 @@ var layers = map[string]layer{
 		imports: []string{"internal/evidence/serverlog", "lag", "web/api", "internal/evidence/applog", "internal/rules", "internal/rules/rootcause"}},
 	"cmd/internal/ask": {
 		why:     "queries sidecars over HTTP for the commands, and merges their responses",
-		imports: []string{"internal/facts/authority", "internal/process/pause", "cmd/internal/cli", "internal/process/textfile", "web/api", "whatif"}},
+		imports: []string{"internal/answer/safety", "internal/facts/authority", "internal/process/pause", "cmd/internal/cli", "internal/process/textfile", "web/api", "whatif"}},
 	"cmd/internal/answer": {
 		why:     "output of the query commands and the web UI: human-readable text and JSON values",
-		imports: []string{"internal/output/secrets", "internal/rules", "cmd/internal/cli", "internal/evidence/applog", "internal/evidence/workload", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/rules/rootcause", "internal/output/display"}},
+		imports: []string{"internal/answer/safety", "internal/output/secrets", "internal/rules", "cmd/internal/cli", "internal/evidence/applog", "internal/evidence/workload", "health", "lag", "topichash", "pipeline", "web/api", "whatif", "internal/rules/rootcause", "internal/output/display"}},
 	"cmd/internal/target": {
 		why:     "stores the user's names for clusters",
 		imports: []string{"cmd/internal/cli", "internal/process/textfile"}},
 	"cmd/internal/offline": {
 		why:     "serves queries from log files, using the sidecar's pipeline and server",
-		imports: []string{"cmd/internal/ask", "cmd/internal/cli", "cmd/internal/logfile", "internal/evidence/logdir", "internal/recordbatch", "metadatalog/record", "metadatalog", "image/loader", "groups", "groups/offsetslog", "pipeline", "findings", "web", "web/api", "whatif", "internal/output/display", "internal/evidence/newproducers"}},
+		imports: []string{"internal/answer/safety", "cmd/internal/ask", "cmd/internal/cli", "cmd/internal/logfile", "internal/evidence/logdir", "internal/recordbatch", "metadatalog/record", "metadatalog", "image/loader", "groups", "groups/offsetslog", "pipeline", "findings", "web", "web/api", "whatif", "internal/output/display", "internal/evidence/newproducers"}},
 	"cmd/internal/dump": {
 		why:     "prints the records of log files, as JSON like Kafka's own dump tool",
 		imports: []string{"cmd/internal/cli", "cmd/internal/logfile", "internal/evidence/logdir", "internal/recordbatch", "internal/wire", "metadatalog/record", "groups/record", "internal/evidence/sharerecord", "internal/evidence/transactionrecord", "internal/output/display"}},
@@ -405,6 +409,7 @@ func TestNoUnusedImports(t *testing.T) {
 // readersOfState lists the packages under the top-level internal directory that examine the cluster's state, or its API form.
 var readersOfState = []string{
 	"internal/facts/storm", "internal/facts/isrshrink", "internal/facts/traffic", "internal/answer/ownproblem",
+	"internal/facts/throttle", "internal/answer/safety",
 	"internal/evidence/applog", "internal/evidence/serverlog", "internal/evidence/workload", "internal/rules", "internal/output/report",
 }
 

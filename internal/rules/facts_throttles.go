@@ -1,33 +1,18 @@
 package rules
 
 import (
-	"fmt"
-	"math"
 	"slices"
-	"strconv"
-	"strings"
 
-	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/facts/throttle"
 )
 
-// A replication throttle has a leader and a follower side. Each needs a rate on the broker, and the replica in its topic's list. It
-// applies only while the follower is out of sync (ReplicaManager.shouldLeaderThrottle, RemoteLeaderEndPoint.shouldFollowerThrottle).
-
-// throttleSide names the configs of one side.
-type throttleSide struct{ rate, replicas string }
-
-var (
-	leaderThrottle   = throttleSide{"leader.replication.throttled.rate", "leader.replication.throttled.replicas"}
-	followerThrottle = throttleSide{"follower.replication.throttled.rate", "follower.replication.throttled.replicas"}
-	throttleSides    = []throttleSide{followerThrottle, leaderThrottle}
-)
+var throttleSides = []throttle.Side{throttle.Follower, throttle.Leader}
 
 // throttleOf returns the lowest rate that limits a replica, in bytes per second, or 0.
 func (d *diagnosis) throttleOf(r *replica) int64 {
-	return lowerRate(d.throttleOn(leaderThrottle, r, r.Leader), d.throttleOn(followerThrottle, r, r.Follower))
+	return lowerRate(throttle.Leader.On(d.configs, r.topic, r.number, r.Leader), throttle.Follower.On(d.configs, r.topic, r.number, r.Follower))
 }
 
 // lowerRate returns the lower of two rates, of which 0 means no limit.
@@ -36,35 +21,6 @@ func lowerRate(a, b int64) int64 {
 		return a + b
 	}
 	return min(a, b)
-}
-
-func (d *diagnosis) throttleOn(side throttleSide, r *replica, broker kafka.NodeID) int64 {
-	list := d.throttledReplicas(side, r.topic)
-	if list == "" {
-		return 0
-	}
-	own := fmt.Sprintf("%d:%d", r.number, broker)
-	for entry := range strings.SplitSeq(list, ",") {
-		if entry = strings.TrimSpace(entry); entry == "*" || entry == own {
-			return d.throttleRate(side, broker)
-		}
-	}
-	return 0
-}
-
-func (d *diagnosis) throttledReplicas(side throttleSide, topic string) string {
-	list, _ := d.configs.Log.Get(image.ConfigResource{Type: image.TopicConfig, Name: topic}, side.replicas)
-	return strings.TrimSpace(list)
-}
-
-// throttleRate returns a broker's rate in bytes per second, or 0 if it has none.
-func (d *diagnosis) throttleRate(side throttleSide, broker kafka.NodeID) int64 {
-	text, _ := d.configs.Broker(broker, side.rate)
-	rate, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || rate == math.MaxInt64 { // the default
-		return 0
-	}
-	return max(rate, 1)
 }
 
 // describeThrottle returns the lowest rate that limits some replicas, such as "1 KiB per second".
@@ -84,8 +40,8 @@ const maxThrottledTopics = 10
 func (d *diagnosis) removeThrottle(topics []string) (command kafkacmd.Command, omitted string) {
 	configsOf := func(topic string) (names []string) {
 		for _, side := range throttleSides {
-			if d.throttledReplicas(side, topic) != "" {
-				names = append(names, side.replicas)
+			if side.Replicas(d.configs, topic) != "" {
+				names = append(names, side.ReplicasConfig)
 			}
 		}
 		return names

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/throttle"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -27,9 +28,9 @@ func (c *testCluster) comeBack(id kafka.NodeID, incarnation int, ports ...int) {
 // throttle limits some replicas of a topic to 1 KiB per second on the followers' side.
 func (c *testCluster) throttle(topic, replicas string) {
 	for id := 1; id <= 3; id++ {
-		c.Metadata(fmt.Sprintf(`ConfigRecord {"resourceType":4,"resourceName":"%d","name":%q,"value":"1024"}`, id, followerThrottle.rate))
+		c.Metadata(fmt.Sprintf(`ConfigRecord {"resourceType":4,"resourceName":"%d","name":%q,"value":"1024"}`, id, throttle.Follower.RateConfig))
 	}
-	c.Metadata(fmt.Sprintf(`ConfigRecord {"resourceType":2,"resourceName":%q,"name":%q,"value":%q}`, topic, followerThrottle.replicas, replicas))
+	c.Metadata(fmt.Sprintf(`ConfigRecord {"resourceType":2,"resourceName":%q,"name":%q,"value":%q}`, topic, throttle.Follower.ReplicasConfig, replicas))
 }
 
 // reassignSolo begins to add broker 1 to the topic solo.

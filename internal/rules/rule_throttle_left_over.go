@@ -28,8 +28,8 @@ func (d *diagnosis) checkThrottleLeftOver() {
 	rates := make(map[string]int64) // the lowest rate that applies to each kind of replica list
 	for b := range d.surroundings.image.Cluster().Brokers() {
 		for _, side := range throttleSides {
-			if rate := d.throttleRate(side, b.ID); rate != 0 {
-				rates[side.replicas] = lowerRate(rates[side.replicas], rate)
+			if rate := side.Rate(d.configs, b.ID); rate != 0 {
+				rates[side.ReplicasConfig] = lowerRate(rates[side.ReplicasConfig], rate)
 			}
 		}
 	}

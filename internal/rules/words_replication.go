@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/throttle"
 	"github.com/kraftside/kraftside/internal/kafka"
 )
 
@@ -57,7 +58,7 @@ func (d *diagnosis) isChangeOfBroker(c change) bool {
 	case delta.BrokerRestarted, delta.BrokerRackChanged, delta.DirectoriesLost:
 		return c.Broker == d.broker()
 	case delta.ConfigChanged:
-		return c.Resource == d.subject.String() && c.Name != leaderThrottle.rate && c.Name != followerThrottle.rate
+		return c.Resource == d.subject.String() && c.Name != throttle.Leader.RateConfig && c.Name != throttle.Follower.RateConfig
 	}
 	return false
 }

@@ -12,6 +12,14 @@ import (
 //
 // P is either Prediction or its encoded form.
 type Whatif[P any] struct {
+	// Safety is the verdict. Only the first page has it, unless the request is local. Releases up to 0.5.0 omit it.
+	Safety *Safety `json:"safety,omitempty"`
+	// Copying is present on the first page if the plan adds replicas.
+	Copying *Copying `json:"copying,omitempty"`
+	// Checks holds one sidecar's contribution to the verdict. Only the first page of a local response has it.
+	Checks []SafetyCheck `json:"checks,omitempty"`
+	// Sizes is as in a list of topics, for the topics that the plan deletes. It accompanies [Whatif.Checks].
+	Sizes LeaderSizes `json:"sizes,omitempty"`
 	Harm
 	// DeletedTopics has an entry for each topic that the plan deletes, sorted by name. Every page repeats it. Releases up to
 	// 0.5.0 omit it.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/output/display"
 )
@@ -63,6 +64,17 @@ func (a *Status) Overview(target string) Cluster {
 		}
 	}
 	return c
+}
+
+// CheckClusters returns the error of status --check, which is nil only if all clusters are known to be healthy.
+func CheckClusters(all ...Cluster) error {
+	if slices.ContainsFunc(all, func(c Cluster) bool { return c.Health == "critical" || c.Health == "warning" }) {
+		return &cli.Error{Code: cli.Found}
+	}
+	if slices.ContainsFunc(all, func(c Cluster) bool { return c.Health != "ok" }) {
+		return &cli.Error{Code: cli.Incomplete}
+	}
+	return nil
 }
 
 // Line prints the cluster, with its name padded to a width.

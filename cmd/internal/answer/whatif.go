@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/safety"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
@@ -12,6 +13,9 @@ import (
 
 // Whatif is the predicted effect of a planned change on partitions and groups.
 type Whatif struct {
+	// Safety and Copying are as in api.Whatif.
+	Safety  *api.Safety  `json:"safety"`
+	Copying *api.Copying `json:"copying,omitempty"`
 	api.Harm
 	// DeletedTopics is as in api.Whatif.
 	DeletedTopics []api.DeletedTopic `json:"deletedTopics,omitempty"`
@@ -19,33 +23,20 @@ type Whatif struct {
 	// Unaffected counts all other groups. They do not rebalance, but an outage can affect them.
 	Unaffected int `json:"unaffected"`
 	Scope
-	examined []api.Examined
-	// coversOutages is set if an empty list of outages means that there are none.
-	coversOutages bool
-	// restarts counts the plan's broker restarts, which are simulated one after another.
-	restarts int
 }
 
 // NewWhatif wraps a plan's prediction for printing. files is true if the prediction was made from log files instead of by sidecars.
-func NewWhatif(plan []whatif.Change, a *api.Whatif[api.Prediction], files bool) *Whatif {
+func NewWhatif(a *api.Whatif[api.Prediction], files bool) *Whatif {
 	w := &Whatif{
-		Groups: a.Groups, Harm: a.Harm, DeletedTopics: a.DeletedTopics, Scope: NewScope(&a.Completeness, files), examined: a.Examined,
-	}
-	w.coversOutages = w.Outages != nil
-	for _, c := range plan {
-		switch c.Kind {
-		case whatif.Upgrade, whatif.Downgrade:
-			w.coversOutages = false
-		case whatif.RestartBroker, whatif.Rack:
-			w.restarts++
-		}
+		Safety: a.Safety, Copying: a.Copying, Groups: a.Groups, Harm: a.Harm, DeletedTopics: a.DeletedTopics,
+		Scope: NewScope(&a.Completeness, files),
 	}
 	if w.Outages == nil { // earlier releases do not report outages
 		w.Outages = []api.Outage{}
 	}
-	// Each server only counts the groups that it knows.
+	// Each server only counts the groups that it knows, and older sidecars send no summary.
 	for i := range w.Outages {
-		w.Outages[i].Summary = w.outageText(&w.Outages[i])
+		w.Outages[i].Summary = safety.OutageSummary(&w.Outages[i], a.Examined, !w.Partial())
 	}
 	for _, e := range a.Examined {
 		w.Unaffected += e.Groups
@@ -76,8 +67,7 @@ func (w *Whatif) of(bump whatif.Bump) (groups []*api.Prediction) {
 	return groups
 }
 
-// Text prints the most harmful effects first: destroyed messages, applications that shut down, unavailable partitions, less
-// durable partitions, and then the groups that are certain to rebalance.
+// Text prints the verdict, and then the groups that rebalance.
 func (w *Whatif) Text(t *display.Text) {
 	noun := "group"
 	if w.Partial() {
@@ -88,10 +78,10 @@ func (w *Whatif) Text(t *display.Text) {
 	if len(w.Groups)+w.Unaffected < 2 {
 		none = "no " + noun
 	}
-	w.deletedTopics(t)
-	stopped := w.stopped(t)
-	w.outages(t, stopped)
-	w.durabilityLosses(t)
+	w.verdict(t)
+	if t.Wide {
+		w.harmInFull(t)
+	}
 	switch certain, likely := w.of(whatif.Certain), w.of(whatif.Likely); {
 	case len(likely) > 0:
 		blankLine(t)
@@ -101,7 +91,7 @@ func (w *Whatif) Text(t *display.Text) {
 		blankLine(t)
 		t.Printf("%s\n", t.Bold(fmt.Sprintf("%d of %s will rebalance:", len(certain), total)))
 		t.Table("  ", predictionRows(t, certain))
-	case stopped: // there is no need to say that no other group rebalances
+	case slices.ContainsFunc(w.Groups, func(p api.Prediction) bool { return p.Ends }): // there is no need to say that no other group rebalances
 	case w.bumps():
 		blankLine(t)
 		t.Printf("%s\n", t.Bold(none+" is certain to rebalance"))
@@ -120,19 +110,6 @@ func (w *Whatif) Text(t *display.Text) {
 		t.Printf("\n%s, although the plan changes their topics:\n",
 			humanize.Plural(len(not), "group will not rebalance", "groups will not rebalance"))
 		t.Table("  ", predictionRows(t, not))
-	}
-	if len(w.AssumedVoters) > 0 {
-		t.Printf("\n")
-		t.Sentence("", "first "+checkVotersText(w.AssumedVoters), 0)
-	}
-	if w.Assumed != "" {
-		t.Printf("\n")
-		t.Sentence("", humanize.Escape(w.Assumed), 0)
-	}
-	if p := w.PolledMetadata; p != nil {
-		t.Printf("\n")
-		t.Sentence("", "this prediction uses metadata polled at "+t.Format(int64(p.Until))+". It omits any topics that "+
-			"ACLs hide, and covers the controller quorum only if status shows the voters", 0)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/answer/safety"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -24,6 +25,9 @@ type page[E any] struct {
 	Examined      []api.Examined     `json:"examined"`
 	DeletedTopics []api.DeletedTopic `json:"deletedTopics"`
 	api.Harm
+	// Safety and Copying are set only on the first page of a prediction.
+	Safety  *api.Safety  `json:"safety"`
+	Copying *api.Copying `json:"copying"`
 	api.Completeness
 	Next string `json:"next"`
 }
@@ -34,6 +38,8 @@ type list[E any] struct {
 	examined []api.Examined
 	deleted  []api.DeletedTopic
 	harm     api.Harm
+	safety   *api.Safety
+	copying  *api.Copying
 	api.Completeness
 }
 
@@ -81,7 +87,9 @@ func pages[E any](
 		all.items = append(all.items, items...)
 		all.examined = api.JoinExamined(all.examined, p.Examined)
 		all.harm, all.deleted = p.Harm, p.DeletedTopics
-		all.join(&p.Completeness, first)
+		if all.join(&p.Completeness, first); first {
+			all.safety, all.copying = p.Safety, p.Copying
+		}
 		if p.Next == "" {
 			return all, nil
 		}
@@ -156,6 +164,9 @@ func mergeResults[E any](
 		for _, l := range lists {
 			out.examined = api.JoinExamined(out.examined, l.examined)
 			out.deleted = api.JoinDeletedTopics(out.deleted, l.deleted)
+			if safety.Prefer(out.safety, l.safety) != out.safety {
+				out.safety, out.copying = l.safety, l.copying
+			}
 			// Older sidecars do not report outages.
 			if l.harm.Outages != nil && (out.harm.Outages == nil || outdated) {
 				out.harm = l.harm

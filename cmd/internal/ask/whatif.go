@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/answer/safety"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -22,8 +23,27 @@ func (c *Client) Whatif(ctx context.Context, changes []whatif.Change) (*api.What
 		return nil, err
 	}
 	deleted := api.JoinDeletedTopics(api.NewDeletedTopics(changes), l.deleted)
-	return &api.Whatif[api.Prediction]{Groups: l.items, Examined: l.examined, Harm: l.harm, DeletedTopics: deleted,
-		Completeness: l.Completeness}, nil
+	out := &api.Whatif[api.Prediction]{
+		Safety: l.safety, Copying: l.copying, Groups: l.items, Examined: l.examined, Harm: l.harm, DeletedTopics: deleted,
+		Completeness: l.Completeness,
+	}
+	if out.Safety == nil {
+		out.Safety = decideForOldSidecars(changes, out)
+	}
+	return out, nil
+}
+
+// decideForOldSidecars returns a verdict that can be unsafe or unknown, but not safe.
+func decideForOldSidecars(changes []whatif.Change, w *api.Whatif[api.Prediction]) *api.Safety {
+	facts := safety.Facts{
+		Changes: changes, Harm: w.Harm, Completeness: w.Completeness, Deleted: w.DeletedTopics, Examined: w.Examined, HasOldSidecar: true,
+	}
+	for i := range w.Groups {
+		if found, isStopped := safety.Stopped(&w.Groups[i]); isStopped {
+			facts.Checked = append(facts.Checked, found)
+		}
+	}
+	return safety.Decide(&facts)
 }
 
 func predictedName(p *api.Prediction) string { return p.Group }

@@ -134,7 +134,7 @@ func (c *savedCluster) query() (line answer.Cluster, err error) {
 }
 
 // printClusters queries the clusters concurrently. As text, it prints each line when it is ready, so that none waits for a timeout.
-func printClusters(out *display.Output, all []*savedCluster) (err error) {
+func printClusters(out *display.Output, all []*savedCluster, check bool) (err error) {
 	lines, done, width := make([]answer.Cluster, len(all)), make(chan int), 0
 	for i, c := range all {
 		width = max(width, len(c.name))
@@ -153,6 +153,9 @@ func printClusters(out *display.Output, all []*savedCluster) (err error) {
 		}
 	}
 	err = errors.Join(err, out.Print(answer.Clusters{Clusters: lines}, func(*display.Text) {}))
+	if check && err == nil {
+		return answer.CheckClusters(lines...)
+	}
 	if slices.Sort(incomplete); err == nil && incomplete != nil {
 		return cli.Errorf(cli.Incomplete, "incomplete: the status of %s is missing or not current", humanize.And(incomplete))
 	}

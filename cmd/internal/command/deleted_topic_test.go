@@ -25,11 +25,12 @@ func TestDeletingTheTopicOfAStoppedGroup(t *testing.T) {
 
 	got := runLine("whatif --delete-topic invoices " + server)
 	assert.Equal(t, cli.Found, got.code)
-	assert.Regexp(t, `^deleting topic invoices destroys unconsumed messages:\n  billing +178 messages`, got.stdout)
+	assert.Regexp(t, `^UNSAFE Deleting topic invoices destroys 178 unconsumed messages of group billing\.`, unwrapped(got.stdout))
 	assert.NotContains(t, got.stdout, "no outage")
 	assert.Regexp(t, `groups +with offsets only: billing\n`, runLine("topics invoices "+server).stdout)
 	assert.Regexp(t, `\ninvoices .* 1\n`, runLine("topics "+server).stdout)
 
 	result := startMCP(t, "mcp "+server)("whatif", `{"deleteTopics":["invoices"]}`)
 	assert.Contains(t, string(result.StructuredContent), `{"group":"billing","messages":178,"subscribes":false}`)
+	assert.Contains(t, string(result.StructuredContent), `"verdict":"unsafe"`)
 }

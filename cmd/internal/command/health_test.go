@@ -28,8 +28,8 @@ func TestRestartLosesQuorum(t *testing.T) {
 
 	o := runArgs(append([]string{"whatif", "--restart-broker", "2"}, files...))
 	require.EqualValues(t, 3, o.code, o.stderr)
-	require.Contains(t, unwrapped(o.stdout), "the controller quorum will be without a majority until broker 2 is unfenced")
-	require.Contains(t, o.stdout, "first start broker 3")
+	require.Contains(t, unwrapped(o.stdout), "UNSAFE The controller quorum will be without a majority until broker 2 is unfenced")
+	require.Contains(t, o.stdout, "First start broker 3")
 
 	o = runArgs(append([]string{"whatif", "--restart-broker", "3"}, files...))
 	require.Zero(t, o.code, o.stdout)
@@ -48,20 +48,20 @@ func TestVoterLag(t *testing.T) {
 	require.Contains(t, status, "node 1 is up, lag 0; node 2 is up, lag 1; node 3 is not fetching, lag 60 (last fetch 30 s ago)")
 	require.Contains(t, status, "has 2 known to be up: the leader has no recent fetch from node 3")
 	require.Contains(t, status, "do not restart broker 2 now: the controller quorum would lose its majority")
-	require.Contains(t, unwrapped(runLine(c.expand(restart)).stdout), "first let controller 3 catch up")
+	require.Contains(t, unwrapped(runLine(c.expand(restart)).stdout), "First let controller 3 catch up")
 
 	c.each(func(s *testSidecar) {
 		s.Metadata(`BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":1,"fenced":1}`)
 	})
 	report(metadatalog.Replication{Voter: 3})
 	require.NotContains(t, c.expect(cli.OK, "status --server $1"), "controller quorum")
-	require.NotContains(t, runLine(c.expand(restart)).stdout, "controller quorum")
+	require.Contains(t, runLine(c.expand(restart)).stdout, "The controller quorum keeps its majority")
 
 	c.each(func(s *testSidecar) {
 		s.SetReplication([]metadatalog.Replication{{Voter: 1}, {Voter: 2, Lag: -1, SinceFetch: -1}, {Voter: 3}})
 	})
 	require.Contains(t, unwrapped(runLine(c.expand("whatif --restart-broker 3 --server $1")).stdout),
-		"the controller quorum will be without a majority", "the fenced node's vote is needed")
+		"The controller quorum will be without a majority", "the fenced node's vote is needed")
 }
 
 // In the generated log, all three replicas of orders-0 are down, its ELR is [1, 2], and its last leader is broker 1.

@@ -165,6 +165,15 @@ func (a *openSource) print(
 	return a.printNotes(out, append([]error{v.Lacking()}, extraErrs...)...)
 }
 
+// printChecked is like print, but the exit code follows a verdict, which has already weighed any missing data.
+func (a *openSource) printChecked(out *display.Output, v answer.Qualified, text func(*display.Text), verdict error) error {
+	out.Clock.End = a.end()
+	if err := out.Print(v, answer.WithWarning(v, text)); err != nil {
+		return err
+	}
+	return a.printNotes(out, verdict)
+}
+
 func (a *openSource) printNotes(out *display.Output, beside ...error) error {
 	for _, note := range a.notes {
 		fmt.Fprintf(out.Err, "kraftside: note: %s\n", humanize.Escape(note))

@@ -21,7 +21,7 @@ const watchInterval = 2 * time.Second
 
 func statusCommand(out *display.Output) *cobra.Command {
 	var s source
-	var watch bool
+	var watch, check bool
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show cluster health, consumer lag and rebalances in progress",
@@ -37,15 +37,21 @@ log and __consumer_offsets. They are also shown if they reveal a problem.
 
 With several targets, status prints one line per cluster, as soon as that cluster responds.
 
+With --check, the exit code is 3 if a broker, the cluster or a group has a warning or a critical finding, and 6 if
+none has but one may have been missed.
+
 ` + sourceHelp,
 		Example: `  kraftside status -w
   kraftside status --all-targets`,
 		Args: takes(0, 0, "expected no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
+			if watch && check {
+				return cli.Errorf(cli.BadUsage, "status: --check cannot be combined with -w")
+			}
 			if clusters, err := s.clusters(); err != nil {
 				return err
 			} else if clusters != nil {
-				return printClusters(out, clusters)
+				return printClusters(out, clusters, check)
 			}
 			if watch && s.isFiles() {
 				return cli.Errorf(cli.BadUsage,
@@ -75,10 +81,14 @@ With several targets, status prints one line per cluster, as soon as that cluste
 			if err != nil {
 				return err
 			}
+			if check {
+				return a.printChecked(out, status, status.Text, answer.CheckClusters(status.(*answer.Status).Overview("")))
+			}
 			return a.print(out, status, status.Text)
 		},
 	}
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh every 2 seconds until interrupted")
+	c.Flags().BoolVar(&check, "check", false, "exit with 0 if no problem exists, 3 if one does, and 6 if that is unknown")
 	s.addFlags(c)
 	s.acceptSeveral()
 	return c

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/display"
@@ -21,25 +20,28 @@ import (
 
 func whatifCommand(out *display.Output) *cobra.Command {
 	var s source
+	var gate gateFlags
 	plan := &planFlags{}
 	c := &cobra.Command{
 		Use:   "whatif CHANGE…",
-		Short: "Predict which groups a planned change will rebalance",
-		Long: `whatif predicts which partitions a planned change will take offline, which groups it will rebalance, how many
-times and why, and which partitions will move. Each CHANGE is one of the flags below, and multiple changes are applied
-in the order given. The cluster is not modified: whatif replays the records that the controller would write against a
-copy of the metadata.
+		Short: "Say whether a planned change is safe, and which groups it will rebalance",
+		Long: `whatif says whether a planned change is safe, unsafe or unknown, why, and what it has checked. It then predicts which
+groups the change will rebalance, and which partitions will move. Each CHANGE is one of the flags below, and multiple
+changes are applied in the order given. The cluster is not modified: whatif replays the records that the controller
+would write against a copy of the metadata.
 
 A change happens in steps, and the steps that a group observes depend on when its members send heartbeats. The
 prediction is therefore a range. Some groups rebalance only if a heartbeat arrives between two steps, and others are
 unaffected until a later event makes their coordinator refresh the metadata.
 
-Exit code 3 means that the change takes something out of service, leaves a partition with fewer replicas than
+With --check or --wait, the exit code is 0 if the change is safe, 3 if it is unsafe, and 6 if that is unknown. Without
+them, exit code 3 means that the change takes something out of service, leaves a partition with fewer replicas than
 min.insync.replicas, may destroy unconsumed messages, or may make at least one group rebalance. Exit code 2 means that
 the change is not possible, and exit code 4 that it names a missing topic, partition or broker.
 
 ` + sourceHelp,
-		Example: `  kraftside whatif --reassign plan.json
+		Example: `  kraftside whatif --restart-broker 2 --wait 15m
+  kraftside whatif --reassign plan.json --throttle 50000000
   kraftside whatif --rack 2=rack-9 --add-partitions orders=12 -o json`,
 		Args: takes(0, 0, "specify changes as flags, not as arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -50,27 +52,20 @@ the change is not possible, and exit code 4 that it names a missing topic, parti
 			if err := plan.read(c.InOrStdin()); err != nil {
 				return err
 			}
-			a, err := s.openForGroups(out)
-			if err != nil {
-				return err
-			}
-			got, err := a.Whatif(c.Context(), plan.changes)
-			if err != nil {
-				return a.failed(err)
-			}
-			w := answer.NewWhatif(plan.changes, got, a.files != nil)
-			return a.print(out, w, w.Text, cli.FoundIf(w.Found()))
+			return gate.run(c.Context(), out, &s, plan.changes)
 		},
 	}
 	plan.addFlags(c)
+	gate.addFlags(c)
 	s.addFlags(c)
 	return c
 }
 
 // planFlags collects the planned changes from the whatif flags, in command-line order.
 type planFlags struct {
-	changes []whatif.Change
-	files   map[int]string // plan file paths, by index into changes
+	changes  []whatif.Change
+	files    map[int]string // plan file paths, by index into changes
+	throttle int64
 }
 
 func (p *planFlags) addFlags(c *cobra.Command) {
@@ -102,6 +97,8 @@ func (p *planFlags) addFlags(c *cobra.Command) {
 		func(text string) (whatif.Change, error) {
 			return whatif.Change{Kind: whatif.Downgrade, To: withoutPatchVersion(text)}, nil
 		})
+	f.Int64Var(&p.throttle, "throttle", 0, "predict the duration of --reassign under a throttle of `BYTES` per second, as in "+
+		"kafka-reassign-partitions.sh (default: the throttles that are set)")
 }
 
 // withoutPatchVersion strips the patch number from a Kafka version, so that 4.0.2 becomes 4.0. Group behavior does not
@@ -149,7 +146,11 @@ const maxPlanFile = 64 << 20
 // read loads the plan files and validates them as far as possible without a cluster. Only the plan is sent to the
 // sidecar, as JSON, even if the file contains other text.
 func (p *planFlags) read(stdin io.Reader) error {
+	if p.throttle != 0 && len(p.files) == 0 {
+		return cli.Errorf(cli.BadUsage, "whatif: --throttle requires --reassign")
+	}
 	for i, path := range p.files {
+		p.changes[i].Throttle = p.throttle
 		content, err := readPlan(stdin, path)
 		if errors.Is(err, fs.ErrNotExist) {
 			return cli.Errorf(cli.NotFound, "whatif: --reassign: %w", err)

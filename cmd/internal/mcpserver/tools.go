@@ -77,6 +77,7 @@ type whatifInput struct {
 	AddPartitions     []string `json:"addPartitions,omitempty" jsonschema:"new total counts, each as TOPIC=PARTITIONS"`
 	DeleteTopics      []string `json:"deleteTopics,omitempty" jsonschema:"topic names"`
 	Reassignment      string   `json:"reassignment,omitempty" jsonschema:"the JSON text of a plan for kafka-reassign-partitions.sh"`
+	Throttle          int64    `json:"throttle,omitempty" jsonschema:"the reassignment's throttle in bytes per second, to predict its duration"`
 	UpgradeFrom       string   `json:"upgradeFrom,omitempty" jsonschema:"the current Kafka version, such as 3.9, for an upgrade without other changes"`
 }
 
@@ -85,6 +86,9 @@ func (in whatifInput) call() call {
 		with("delete-topic", in.DeleteTopics...).with("upgrade-from", in.UpgradeFrom)
 	if c.input = in.Reassignment; c.input != "" {
 		c = c.with("reassign", "-") // an assistant must not name a file
+	}
+	if in.Throttle != 0 {
+		c = c.with("throttle", fmt.Sprint(in.Throttle))
 	}
 	c = c.with("rack", in.Racks...)
 	for _, id := range in.RestartBrokers {
@@ -145,7 +149,7 @@ func (s *Server) addTools(to *mcp.Server) {
 		})
 	addTool(s, to, "groups", "List the consumer groups with their health and lag.",
 		func(in groupsInput) call { return in.command("groups").with("topic", in.Topic) })
-	addTool(s, to, "whatif", "Predict which partitions go offline, which unconsumed messages are deleted and which groups rebalance, "+
+	addTool(s, to, "whatif", "Say whether a change is safe, unsafe or unknown, why, and which groups it rebalances, "+
 		"without changing anything. "+
 		"Topic changes apply first, then the reassignment, then broker changes.", whatifInput.call)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/safety"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -56,6 +57,7 @@ func (f *Files) Whatif(ctx context.Context, changes []whatif.Change) (*api.Whati
 	answer, err := f.client.Whatif(ctx, changes)
 	if err == nil {
 		answer.Missing = f.missing
+		safety.AmendForFiles(answer.Safety, changes, &answer.Completeness)
 	}
 	return answer, err
 }

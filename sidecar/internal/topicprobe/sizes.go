@@ -3,8 +3,10 @@
 package topicprobe
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"sync"
 	"time"
 
@@ -59,22 +61,62 @@ type replica struct {
 	id kafka.TopicID
 }
 
+// size is the size of a replica in bytes, or -1 with the problem that explains that, if it is known.
+type size struct {
+	lag.Partition
+	bytes   int64
+	problem string
+}
+
 // Sizes returns the sizes of some topics, which must be sorted by name. If ctx ends first, the reads continue for the next caller.
 func (s *Sizer) Sizes(ctx context.Context, v *pipeline.View, topics []image.Topic) api.LeaderSizes {
 	led := make(map[kafka.NodeID][]replica)
 	for _, t := range topics {
 		for number, p := range t.Partitions() {
-			if p.Leader != kafka.NoNode && (v.Scope == pipeline.All || p.Leader == v.NodeID) {
-				led[p.Leader] = append(led[p.Leader], replica{lag.Partition{Topic: t.Name(), Number: number}, t.ID()})
-			}
+			led[p.Leader] = append(led[p.Leader], replica{lag.Partition{Topic: t.Name(), Number: number}, t.ID()})
 		}
 	}
+	all := make(api.LeaderSizes)
+	for _, one := range s.measure(ctx, v, led) {
+		sum := all[one.Topic]
+		if sum.Problem = cmp.Or(sum.Problem, one.problem); one.bytes >= 0 {
+			sum.Bytes += one.bytes
+			sum.Partitions++
+		}
+		all[one.Topic] = sum
+	}
+	return all
+}
+
+// PartitionSizes is like Sizes, for distinct partitions.
+func (s *Sizer) PartitionSizes(ctx context.Context, v *pipeline.View, partitions []lag.Partition) (_ map[lag.Partition]int64, problem string) {
+	led := make(map[kafka.NodeID][]replica)
+	var p image.Partition
+	for _, name := range partitions {
+		if t, exists := v.Image.Topics().ByName(name.Topic); exists && t.Partition(name.Number, &p) {
+			led[p.Leader] = append(led[p.Leader], replica{name, t.ID()})
+		}
+	}
+	all := make(map[lag.Partition]int64)
+	for _, one := range s.measure(ctx, v, led) {
+		if problem = cmp.Or(problem, one.problem); one.bytes >= 0 {
+			all[one.Partition] = one.bytes
+		}
+	}
+	return all, problem
+}
+
+// measure skips the leaders that this process is not responsible for.
+func (s *Sizer) measure(ctx context.Context, v *pipeline.View, led map[kafka.NodeID][]replica) (all []size) {
+	maps.DeleteFunc(led, func(id kafka.NodeID, _ []replica) bool {
+		return id == kafka.NoNode || v.Scope != pipeline.All && id != v.NodeID
+	})
 	limit := maxSizesPerBroker
 	if v.Scope == pipeline.All {
 		limit = min(limit, maxSizesOfAllBrokers/max(1, v.Image.Cluster().NumBrokers()))
 	}
 	type result struct {
-		sizes  api.LeaderSizes
+		sizes  []size
 		panics fault.Relay
 	}
 	results := make(chan *result, len(led))
@@ -86,12 +128,11 @@ func (s *Sizer) Sizes(ctx context.Context, v *pipeline.View, topics []image.Topi
 			r.sizes = s.leader(id).measure(ctx, replicas, limit)
 		}()
 	}
-	all := make(api.LeaderSizes)
 	for range led {
 		select {
 		case r := <-results:
 			r.panics.Repanic()
-			all.Add(r.sizes)
+			all = append(all, r.sizes...)
 		case <-ctx.Done():
 			return all
 		}
@@ -111,7 +152,7 @@ func (s *Sizer) leader(id kafka.NodeID) *leader {
 	return s.leaders[id]
 }
 
-func (l *leader) measure(ctx context.Context, replicas []replica, limit int) api.LeaderSizes {
+func (l *leader) measure(ctx context.Context, replicas []replica, limit int) []size {
 	select {
 	case l.turn <- struct{}{}:
 		defer func() { <-l.turn }()
@@ -131,19 +172,17 @@ func (l *leader) measure(ctx context.Context, replicas []replica, limit int) api
 	if len(missing) > 0 && l.err == nil && l.requests < maxSizeRequests {
 		l.read(context.WithoutCancel(ctx), missing) // a canceled request would close its connection
 	}
-	all := make(api.LeaderSizes)
-	for _, r := range replicas {
-		sum := all[r.Topic]
-		switch size, isCached := l.sizes[r]; {
-		case isCached && size >= 0:
-			sum.Bytes += size
-			sum.Partitions++
+	all := make([]size, len(replicas))
+	for i, r := range replicas {
+		all[i] = size{Partition: r.Partition, bytes: -1}
+		switch bytes, isCached := l.sizes[r]; {
+		case isCached && bytes >= 0:
+			all[i].bytes = bytes
 		case l.err != nil:
-			sum.Problem = l.err.Error()
+			all[i].problem = l.err.Error()
 		case !isCached:
-			sum.Problem = errTooManySizes.Error()
+			all[i].problem = errTooManySizes.Error()
 		}
-		all[r.Topic] = sum
 	}
 	return all
 }
@@ -159,11 +198,11 @@ func (l *leader) read(ctx context.Context, replicas []replica) {
 	sizes, l.err = l.reader.Sizes(ctx, partitions)
 	l.requests++
 	for _, r := range replicas {
-		size, isReported := sizes[r.Partition]
+		bytes, isReported := sizes[r.Partition]
 		if !isReported {
-			size = -1
+			bytes = -1
 		}
-		l.sizes[r] = size
+		l.sizes[r] = bytes
 	}
 }
 

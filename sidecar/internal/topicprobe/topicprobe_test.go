@@ -107,7 +107,8 @@ func TestPartitionsPerBrokerAreLimited(t *testing.T) {
 	l := leader{reader: b, turn: make(chan struct{}, 1)}
 	replicas := []replica{{Partition: lag.Partition{Topic: "a"}}, {Partition: lag.Partition{Topic: "b"}}}
 	for range 2 {
-		require.Equal(t, api.LeaderSizes{"a": {Bytes: 100, Partitions: 1}, "b": {Problem: errTooManySizes.Error()}}, l.measure(t.Context(), replicas, 1))
+		want := []size{{replicas[0].Partition, 100, ""}, {replicas[1].Partition, -1, errTooManySizes.Error()}}
+		require.Equal(t, want, l.measure(t.Context(), replicas, 1))
 	}
 	require.Equal(t, 1, b.partitions)
 }

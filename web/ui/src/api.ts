@@ -165,6 +165,7 @@ export interface Change {
   from?: string;
   to?: string;
   plan?: unknown;
+  throttle?: number;
 }
 
 export interface ChangeBurst {
@@ -216,6 +217,24 @@ export interface Comparison {
   outcome?: string;
   attempts?: Array<Attempt>;
   omittedAttempts?: number;
+}
+
+export interface Copying {
+  replicas: number;
+  measured: number;
+  bytes: number;
+  seconds?: number;
+  brokers: Array<CopyingBroker>;
+  problem?: string;
+}
+
+export interface CopyingBroker {
+  broker: number;
+  isDestination: boolean;
+  receivedBytes: number;
+  receivingSeconds?: number;
+  sendingSeconds?: number;
+  volumes?: Array<Volume>;
 }
 
 export interface Cost {
@@ -722,6 +741,12 @@ export interface LaneRebalance {
   setOffBy?: Array<ChangeID>;
 }
 
+export interface LeaderSize {
+  bytes: number;
+  partitions: number;
+  problem?: string;
+}
+
 export interface Loading {
   broker: number | null;
   partition: number;
@@ -1175,6 +1200,21 @@ export interface Report {
   polledMetadata?: Polled;
 }
 
+export interface Safety {
+  verdict: string;
+  reason: string;
+  checks: Array<SafetyCheck>;
+  limits?: Array<string>;
+  costs?: Array<string>;
+}
+
+export interface SafetyCheck {
+  name: string;
+  verdict: string;
+  text: string;
+  advice?: string;
+}
+
 export interface Share {
   initializing: Record<string, Array<number>>;
   initialized: Record<string, Array<number>>;
@@ -1430,6 +1470,11 @@ export interface VersionRange {
   heldBackBy: Array<string>;
 }
 
+export interface Volume {
+  totalBytes: number;
+  availableBytes: number;
+}
+
 export interface Voter {
   node: number;
   combined: boolean;
@@ -1450,6 +1495,10 @@ export interface WaitedFor {
 }
 
 export interface Whatif {
+  safety?: Safety;
+  copying?: Copying;
+  checks?: Array<SafetyCheck>;
+  sizes?: Record<string, LeaderSize>;
   outages: Array<Outage>;
   durabilityLosses?: Array<DurabilityLoss>;
   assumed?: string;

@@ -1,0 +1,141 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kraftside/kraftside/cmd/internal/answer"
+	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/safety"
+	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/whatif"
+)
+
+// gateFlags holds the flags with which a script uses the verdict of whatif.
+type gateFlags struct {
+	check bool
+	wait  time.Duration
+}
+
+func (g *gateFlags) addFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&g.check, "check", false, "exit with 0 if the change is safe, 3 if it is unsafe, and 6 if that is unknown")
+	c.Flags().DurationVar(&g.wait, "wait", 0, "like --check, but wait for up to `DURATION` until the change is safe")
+}
+
+// run predicts the changes, prints the result, and returns the error for the exit code.
+func (g *gateFlags) run(ctx context.Context, out *display.Output, s *source, changes []whatif.Change) error {
+	switch {
+	case g.wait < 0:
+		return cli.Errorf(cli.BadUsage, "whatif: --wait must be a positive duration, such as 15m")
+	case g.wait > 0 && s.isFiles():
+		return cli.Errorf(cli.BadUsage, "whatif: --wait cannot be used when reading files")
+	}
+	p := &predictor{source: s, out: out, changes: changes, stop: func() {}}
+	defer func() { p.stop() }()
+	w, err := p.predict(ctx)
+	if g.wait > 0 {
+		w, err = p.awaitSafe(ctx, g.wait, w, err)
+	}
+	if err != nil {
+		return err
+	}
+	if !g.check && g.wait == 0 {
+		return p.opened.print(out, w, w.Text, cli.FoundIf(w.Found()))
+	}
+	return p.opened.printChecked(out, w, w.Text, w.Checked())
+}
+
+// predictor predicts one plan, any number of times.
+type predictor struct {
+	source  *source
+	out     *display.Output
+	changes []whatif.Change
+
+	opened   *openSource // nil until the source could be opened
+	openedAt time.Time
+	stop     context.CancelFunc // ends the reading of a one-shot query
+}
+
+const (
+	// waitInterval is the time between two predictions of --wait.
+	waitInterval = 3 * time.Second
+	// settleTime is how long a restart must stay safe. The controller needs 9 s to notice that the previous broker has crashed
+	// (broker.session.timeout.ms).
+	settleTime = 10 * time.Second
+	// remeasureInterval is how often --wait repeats a one-shot query, which keeps following the metadata, but measures only once.
+	remeasureInterval = time.Minute
+)
+
+func (p *predictor) predict(ctx context.Context) (*answer.Whatif, error) {
+	if p.opened != nil && p.opened.isOneShot && safety.NeedsMeasurements(p.changes) && time.Since(p.openedAt) >= remeasureInterval {
+		p.opened = nil
+	}
+	if p.opened == nil {
+		p.stop()
+		var reading context.Context
+		reading, p.stop = context.WithCancel(ctx)
+		p.source.command.SetContext(reading)
+		opened, err := p.source.openForGroups(p.out)
+		if err != nil {
+			return nil, err
+		}
+		p.opened, p.openedAt = opened, time.Now()
+	}
+	got, err := p.opened.Whatif(ctx, p.changes)
+	if err != nil {
+		return nil, p.opened.failed(err)
+	}
+	return answer.NewWhatif(got, p.opened.files != nil), nil
+}
+
+// awaitSafe takes the result of the first prediction, and returns that of the last. It retries a failed query, because a sidecar restarts
+// with its broker.
+func (p *predictor) awaitSafe(ctx context.Context, limit time.Duration, w *answer.Whatif, err error) (*answer.Whatif, error) {
+	deadline, said := time.Now().Add(limit), ""
+	var safeSince time.Time // by the clock of asOf
+	for {
+		if code := cli.ExitCode(err); code == cli.BadUsage || code == cli.NotFound {
+			return nil, err
+		}
+		if err == nil && w.Safety.Verdict == safety.Safe {
+			if safeSince.IsZero() {
+				safeSince = asOf(w)
+			}
+			if !safety.StopsBrokers(p.changes) || asOf(w).Sub(safeSince) >= settleTime {
+				return w, nil
+			}
+		} else {
+			if safeSince = (time.Time{}); !time.Now().Before(deadline) {
+				return w, err
+			}
+			if reason := waitingFor(w, err); reason != said {
+				fmt.Fprintf(p.out.Err, "kraftside: waiting: %s\n", humanize.Escape(reason))
+				said = reason
+			}
+		}
+		if err := pause.For(ctx, waitInterval); err != nil {
+			return nil, err
+		}
+		w, err = p.predict(ctx)
+	}
+}
+
+// asOf returns the time of the metadata on which a prediction rests.
+func asOf(w *answer.Whatif) time.Time {
+	if polled := w.PolledMetadata; polled != nil {
+		return time.UnixMilli(int64(polled.Until))
+	}
+	return time.Now()
+}
+
+func waitingFor(w *answer.Whatif, err error) string {
+	if err != nil {
+		return err.Error()
+	}
+	return w.Safety.Reason
+}

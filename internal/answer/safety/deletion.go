@@ -1,0 +1,78 @@
+package safety
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// This file says whether a topic can be deleted.
+
+func (f *Facts) unconsumed() (all []check) {
+	for _, d := range f.Deleted {
+		topic := "topic " + humanize.Name(d.Topic)
+		var behind []string
+		for _, u := range d.Groups {
+			if u.Messages != nil && *u.Messages > 0 {
+				bound := map[bool]string{true: "at least "}[u.Problem != ""]
+				behind = append(behind, fmt.Sprintf("%s%s of group %s", bound, humanize.Count(*u.Messages, "unconsumed message"), humanize.Name(u.Group)))
+			}
+		}
+		inDoubt := slices.IndexFunc(d.Groups, func(u api.UnconsumedMessages) bool { return u.Messages == nil })
+		switch {
+		case behind != nil:
+			all = append(all, unsafe(messages, "deleting "+topic+" destroys "+humanize.And(humanize.Limit(behind, maxNamed)),
+				"first let the groups catch up, or confirm with their owners that the messages are not needed"))
+		case inDoubt >= 0:
+			u := d.Groups[inDoubt]
+			all = append(all, unknown(messages, fmt.Sprintf("deleting %s may destroy unconsumed messages. The lag of group %s is not known: %s",
+				topic, humanize.Name(u.Group), humanize.Escape(u.Problem)), ""))
+		case d.Problem != "":
+			all = append(all, unknown(messages, "deleting "+topic+" may destroy unconsumed messages, because "+humanize.Escape(d.Problem), ""))
+		case len(d.Groups) == 0:
+			all = append(all, safe(messages, "no group subscribes to "+topic+" or has offsets in it"))
+		default:
+			all = append(all, safe(messages, "the groups that use "+topic+" have consumed all of its messages"))
+		}
+	}
+	return all
+}
+
+// DeletedTopic holds the measurements of a topic that a plan deletes. Traffic is nil if the server cannot measure it.
+type DeletedTopic struct {
+	Name      string
+	HasGroups bool
+	Traffic   *api.TopicTraffic
+	Size      *api.TopicSize
+}
+
+// ownTopics holds the state of Kafka's coordinators, and of tiered storage.
+var ownTopics = []string{kafka.OffsetsTopic, "__transaction_state", "__share_group_state", "__remote_log_metadata"}
+
+// recentWrite is how long after its last message a topic counts as being in use, in milliseconds.
+const recentWrite = 5 * 60_000
+
+// Check returns results for Facts.Checked, about the users of the topic that no group shows.
+func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
+	topic, traffic := "topic "+humanize.Name(d.Name), d.Traffic
+	switch {
+	case slices.Contains(ownTopics, d.Name):
+		return []check{unsafe(messages, "Kafka keeps its own state in "+topic, "do not delete it")}
+	case traffic == nil || traffic.LastWriteMinAgeMs == nil:
+		all = append(all, unknown(writes, "it is not known whether producers still write to "+topic, ""))
+	case traffic.LastWriteMaxAgeMs != nil && *traffic.LastWriteMinAgeMs < recentWrite:
+		all = append(all, unsafe(writes, topic+" is still in use. Its last write was "+traffic.DescribeLastWrite(),
+			"stop its producers, and wait for "+humanize.Seconds(recentWrite)))
+	default:
+		all = append(all, safe(writes, topic+" has received no message for at least "+humanize.Seconds(*traffic.LastWriteMinAgeMs)))
+	}
+	// Flink, Spark, Kafka Connect's own topics and the changelogs of Kafka Streams need no group.
+	if isEmpty := d.Size.Bytes != nil && *d.Size.Bytes == 0; !d.HasGroups && !isEmpty {
+		all = append(all, unknown(messages, "no group has consumed "+topic+", so its messages may be needed by a consumer without a group",
+			"confirm with the topic's owner that they are not needed"))
+	}
+	return all
+}

@@ -1,0 +1,56 @@
+// Package throttle finds the replication throttles that apply to a replica.
+//
+// A throttle has a leader and a follower side. Each needs a rate on the broker, and the replica in its topic's list. It applies only
+// while the follower is out of sync (ReplicaManager.shouldLeaderThrottle, RemoteLeaderEndPoint.shouldFollowerThrottle).
+package throttle
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// Side names the configs of one side.
+type Side struct{ RateConfig, ReplicasConfig string }
+
+// These are the two sides.
+var (
+	Leader   = Side{"leader.replication.throttled.rate", "leader.replication.throttled.replicas"}
+	Follower = Side{"follower.replication.throttled.rate", "follower.replication.throttled.replicas"}
+)
+
+// On returns the rate that limits a partition's replica on a broker, in bytes per second, or 0.
+func (s Side) On(configs brokerconfig.Configs, topic string, partition int32, broker kafka.NodeID) int64 {
+	list := s.Replicas(configs, topic)
+	if list == "" {
+		return 0
+	}
+	own := fmt.Sprintf("%d:%d", partition, broker)
+	for entry := range strings.SplitSeq(list, ",") {
+		if entry = strings.TrimSpace(entry); entry == "*" || entry == own {
+			return s.Rate(configs, broker)
+		}
+	}
+	return 0
+}
+
+// Replicas returns a topic's list of throttled replicas.
+func (s Side) Replicas(configs brokerconfig.Configs, topic string) string {
+	list, _ := configs.Log.Get(image.ConfigResource{Type: image.TopicConfig, Name: topic}, s.ReplicasConfig)
+	return strings.TrimSpace(list)
+}
+
+// Rate returns a broker's rate in bytes per second, or 0 if it has none.
+func (s Side) Rate(configs brokerconfig.Configs, broker kafka.NodeID) int64 {
+	text, _ := configs.Broker(broker, s.RateConfig)
+	rate, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || rate == math.MaxInt64 { // the default
+		return 0
+	}
+	return max(rate, 1)
+}

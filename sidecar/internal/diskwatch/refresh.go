@@ -1,0 +1,54 @@
+package diskwatch
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/facts/diskforecast"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// Refresher reads a broker's free space on demand, because a reassignment can use much of it between two rounds of a Watcher. It is safe
+// for concurrent use, and sends one request at a time, and at most one per broker and interval.
+type Refresher struct {
+	// Broker is as in Config.
+	Broker    func(kafka.NodeID) kmsg.Requestor
+	Testimony *testimony.Registry
+
+	mu   sync.Mutex
+	last map[kafka.NodeID]*testimony.Disks
+}
+
+// Disks returns a recent reading of a broker's directories, or nil. It sends no request that the Watcher would not send: the broker
+// must have responded before, and have no faulty directory.
+func (r *Refresher) Disks(ctx context.Context, id kafka.NodeID) *testimony.Disks {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := time.Now()
+	isRecent := func(d *testimony.Disks) bool { return d != nil && now.Sub(time.UnixMilli(d.At)) <= interval+patience }
+	known := testimony.DisksOf(r.Testimony.Snapshot(now.UnixMilli())[id], now.UnixMilli())
+	switch {
+	case known == nil, r.Broker == nil, isRecent(known):
+		return known
+	case slices.ContainsFunc(known.Dirs, func(d testimony.Disk) bool { return d.Fault != "" }):
+		return known
+	case isRecent(r.last[id]):
+		return r.last[id]
+	case ctx.Err() != nil:
+		return nil
+	}
+	if r.last == nil {
+		r.last = make(map[kafka.NodeID]*testimony.Disks)
+	}
+	var b broker
+	// A canceled request would close its connection. After an error, the reading has no directories.
+	dirs, _ := describe(context.WithoutCancel(ctx), r.Broker(id), []kmsg.DescribeLogDirsRequestTopic{})
+	b.take(response{broker: id, at: now, dirs: dirs}, make([]*diskforecast.Listing, len(dirs)))
+	r.last[id] = b.disks(now)
+	return r.last[id]
+}

@@ -1,0 +1,113 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/process/sorting"
+)
+
+// Safety says whether a plan can be applied now.
+type Safety struct {
+	// Verdict is the worst verdict of [Safety.Checks]:
+	//   - safe: the plan is predicted to cause no outage, and to lose no message. It may cause rebalances.
+	//   - unsafe: it causes an outage, destroys messages, fills a disk, or leaves partitions without their redundancy.
+	//   - unknown: something that decides the verdict could not be checked.
+	Verdict string `json:"verdict"`
+	// Reason gives the main reason for the verdict, in complete sentences. Its wording may change.
+	Reason string `json:"reason"`
+	// Checks lists what was checked: first the unsafe results, then the unknown ones, and then the safe ones. A name can recur.
+	Checks []SafetyCheck `json:"checks"`
+	// Limits lists what kraftside can never check for such a plan, as sentences. It does not affect the verdict.
+	Limits []string `json:"limits,omitempty"`
+	// Costs lists the durability that the plan gives up, the data that it copies and the coordinators that it moves, as sentences.
+	// It omits the rebalances.
+	Costs []string `json:"costs,omitempty"`
+}
+
+// SafetyCheck is one result on which a verdict rests.
+type SafetyCheck struct {
+	// Name is "availability", "quorum", "messages", "writes", "applications", "disks", "redundancy", "problems" or "data". Later
+	// releases may add names.
+	Name string `json:"name"`
+	// Verdict is as in [Safety.Verdict].
+	Verdict string `json:"verdict"`
+	// Text states the result, in complete sentences. Its wording may change.
+	Text string `json:"text"`
+	// Advice says what to do before the plan, if the result is not safe. Its wording may change.
+	Advice string `json:"advice,omitempty"`
+}
+
+// Copying describes the replicas that a plan's reassignments add. Tiered storage copies only the local part of a log.
+type Copying struct {
+	// Replicas is the number of new replicas.
+	Replicas int `json:"replicas"`
+	// Measured is the number of new replicas whose size is known.
+	Measured int `json:"measured"`
+	// Bytes is the total size of the measured replicas.
+	Bytes int64 `json:"bytes"`
+	// Seconds is how long the throttle needs for those bytes. New messages add to that. It is absent without a throttle.
+	Seconds float64 `json:"seconds,omitempty"`
+	// Brokers lists the sources and the destinations, sorted by ID.
+	Brokers []CopyingBroker `json:"brokers"`
+	// Problem says why some sizes are unknown, if that is known. Its wording may change.
+	Problem string `json:"problem,omitempty"`
+}
+
+// CopyingBroker is one broker's part in a reassignment.
+type CopyingBroker struct {
+	// Broker is the broker ID.
+	Broker kafka.NodeID `json:"broker"`
+	// IsDestination is true if the broker gets a new replica.
+	IsDestination bool `json:"isDestination"`
+	// ReceivedBytes is the size of its new replicas, as far as they are measured.
+	ReceivedBytes int64 `json:"receivedBytes"`
+	// ReceivingSeconds is how long its follower throttle needs for them.
+	ReceivingSeconds float64 `json:"receivingSeconds,omitempty"`
+	// SendingSeconds is how long its leader throttle needs for the replicas that are copied from it.
+	SendingSeconds float64 `json:"sendingSeconds,omitempty"`
+	// Volumes lists the file systems of a destination's log directories. It is absent if they are unknown.
+	Volumes []Volume `json:"volumes,omitempty"`
+}
+
+// Volume is a file system that holds log directories.
+type Volume struct {
+	// TotalBytes is its size.
+	TotalBytes int64 `json:"totalBytes"`
+	// AvailableBytes is its free space.
+	AvailableBytes int64 `json:"availableBytes"`
+}
+
+// Broker returns the entry of a broker, which it adds if necessary. The next call may move the entry.
+func (c *Copying) Broker(id kafka.NodeID) *CopyingBroker {
+	at := slices.IndexFunc(c.Brokers, func(b CopyingBroker) bool { return b.Broker == id })
+	if at < 0 {
+		c.Brokers = append(c.Brokers, CopyingBroker{Broker: id})
+		sorting.Func(c.Brokers, func(a, b CopyingBroker) int { return cmp.Compare(a.Broker, b.Broker) })
+		return c.Broker(id)
+	}
+	return &c.Brokers[at]
+}
+
+// Add merges in what another sidecar has measured for the same plan, which may be nil. Each measures the partitions that its broker
+// leads, and its broker's volumes.
+func (c *Copying) Add(other *Copying) {
+	if other == nil {
+		return
+	}
+	c.Measured += other.Measured
+	c.Bytes += other.Bytes
+	c.Problem = cmp.Or(c.Problem, other.Problem)
+	for _, theirs := range other.Brokers {
+		b := c.Broker(theirs.Broker)
+		b.IsDestination = b.IsDestination || theirs.IsDestination
+		b.ReceivedBytes += theirs.ReceivedBytes
+		b.ReceivingSeconds += theirs.ReceivingSeconds
+		b.SendingSeconds += theirs.SendingSeconds
+		if b.Volumes == nil {
+			b.Volumes = theirs.Volumes
+		}
+		c.Seconds = max(c.Seconds, b.ReceivingSeconds, b.SendingSeconds)
+	}
+}

@@ -1,0 +1,186 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+const gib = 1 << 30
+
+// safetyCase is a plan for four brokers, of which 1 to 3 have the partition orders-0 of 10 GiB, and each has a sidecar.
+type safetyCase struct {
+	plan string
+	// isr and minISR describe orders-0. By default, all replicas are in sync, and two must be.
+	isr, minISR string
+	records     []string
+	// free lists the GiB that are available on each 100 GiB volume of broker 4. The default is one with 50.
+	free []int64
+	// change modifies the running sidecars.
+	change func(*scenario)
+
+	verdict, check, reason, cost string
+}
+
+func (c safetyCase) predict(t *testing.T) api.Whatif[api.Prediction] {
+	s := manySidecars(t, 4, func(id kafka.NodeID, o *Options) {
+		o.AccessLevel = func() *api.Access { return &api.Access{ZooKeeper: true} } // TestVoterLag covers the quorum
+		o.PartitionSizes = func(_ context.Context, v *pipeline.View, partitions []lag.Partition) (map[lag.Partition]int64, string) {
+			sizes := make(map[lag.Partition]int64)
+			var state image.Partition
+			for _, p := range partitions {
+				if topic, _ := v.Image.Topics().ByName(p.Topic); topic.Partition(p.Number, &state) && state.Leader == id {
+					sizes[p] = 10 * gib
+				}
+			}
+			return sizes, ""
+		}
+		o.Disks = func(context.Context, kafka.NodeID) *testimony.Disks {
+			d := new(testimony.Disks)
+			for _, free := range c.free {
+				d.Dirs = append(d.Dirs, testimony.Disk{Total: 100 * gib, Available: free * gib})
+			}
+			if c.free == nil {
+				d.Dirs = []testimony.Disk{{Total: 100 * gib, Available: 50 * gib}}
+			}
+			return d
+		}
+	})
+	s.metadata(`TopicRecord {"name":"orders","topicId":"$1"}`,
+		fmt.Sprintf(`PartitionRecord {"topicId":"$1","partitionId":0,"replicas":[1,2,3],"isr":[%s],"leader":1}`, cmp.Or(c.isr, "1,2,3")),
+		topicConfig("orders", "min.insync.replicas", cmp.Or(c.minISR, "2")), topicConfig(kafka.OffsetsTopic, "min.insync.replicas", "1"))
+	for id := 1; id <= 4; id++ { // a second replica lets each coordinator move
+		s.metadata(fmt.Sprintf(`BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":1,"fenced":-1}`, id),
+			fmt.Sprintf(`PartitionChangeRecord {"topicId":"$9","partitionId":%d,"replicas":[%d,%d],"isr":[%[2]d,%[3]d]}`, id-1, id, id%4+1))
+	}
+	for _, id := range []string{"a", "b", "c", "d"} { // one for each partition, which is loading until it has a record
+		s.groups(groups.PartitionFor(id, 4), fmt.Sprintf(`1 {"group":%q,"topic":"other","partition":0} {"offset":5}`, id))
+	}
+	if c.records != nil {
+		s.metadata(c.records...)
+	}
+	if c.change != nil {
+		c.change(s)
+	}
+	return decode[api.Whatif[api.Prediction]](t, s.sidecars[2].post("/v1/whatif", c.plan))
+}
+
+func topicConfig(topic, name, value string) string {
+	return fmt.Sprintf(`ConfigRecord {"resourceType":2,"resourceName":%q,"name":%q,"value":%q}`, topic, name, value)
+}
+
+func reassigning(replicas, throttle string) string {
+	return `[{"kind":"reassign","throttle":` + throttle + `,"plan":{"partitions":[{"topic":"orders","partition":0,"replicas":[` + replicas + `]}]}}]`
+}
+
+func respondWith(broker kafka.NodeID, status int, body string) func(*scenario) {
+	return func(s *scenario) {
+		s.sidecars[broker].faulty = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(status)
+			_, _ = io.WriteString(w, body)
+		})
+	}
+}
+
+func TestSafety(t *testing.T) {
+	const (
+		restart = `[{"kind":"restartBroker","broker":1}]`
+		grow    = `[{"kind":"addPartitions","topic":"orders","partitions":2}]`
+		fenced  = `BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":1,"fenced":1}`
+	)
+	move, isDown := reassigning("1,2,4", "0"), respondWith(4, http.StatusServiceUnavailable, "")
+	for name, c := range map[string]safetyCase{
+		"a restart":                   {plan: restart, verdict: "safe", reason: "causes no outage"},
+		"a restart without a sidecar": {plan: restart, change: isDown, verdict: "safe"},
+		"two restarts": {
+			plan: `[{"kind":"restartBroker","broker":1},{"kind":"restartBroker","broker":2}]`, verdict: "safe", reason: "if each broker is in sync again",
+		},
+		"a restart at min.insync.replicas": {plan: restart, isr: "1,2", verdict: "unsafe", check: "availability", reason: "This affects orders-0."},
+		"a restart that leaves one copy":   {plan: restart, isr: "1,2", minISR: "1", verdict: "unsafe", check: "redundancy"},
+		"a restart of the lagging replica": {plan: `[{"kind":"restartBroker","broker":3}]`, isr: "1,2", verdict: "safe"},
+		"a restart with hidden topics": {
+			plan: restart, verdict: "unknown", check: "data",
+			change: func(s *scenario) {
+				s.sidecars[2].server.o.AccessLevel = func() *api.Access { return &api.Access{ZooKeeper: true, Hidden: []string{"topics"}} }
+			},
+		},
+		"a restart with unknown voters": {
+			plan: restart, verdict: "unknown", check: "quorum",
+			change: func(s *scenario) { s.each(func(c *sidecar) { c.server.o.AccessLevel = nil }) },
+		},
+		"unregistering a broker with replicas": {plan: `[{"kind":"unregisterBroker","broker":3}]`, verdict: "unsafe", check: "redundancy"},
+
+		"a move":             {plan: move, verdict: "safe", cost: "copies 10.0 GiB to 1 new replica, without a throttle"},
+		"a throttled move":   {plan: reassigning("1,2,4", fmt.Sprint(10<<20)), verdict: "safe", cost: "about 17 min"},
+		"a move that fills":  {plan: move, free: []int64{9}, verdict: "unsafe", check: "disks", reason: "receives 10.0 GiB, and has 9"},
+		"a move up to 99%":   {plan: move, free: []int64{11}, verdict: "unsafe", check: "disks", reason: "over 98% full"},
+		"a move up to 97%":   {plan: move, free: []int64{13}, verdict: "safe"},
+		"a move to two dirs": {plan: move, free: []int64{5, 60}, verdict: "unknown", check: "disks", reason: "not on each of its volumes"},
+		"a move under a leftover throttle": {
+			plan: move, verdict: "safe", cost: "about 2 h 50 min",
+			records: []string{
+				topicConfig("orders", "follower.replication.throttled.replicas", "*"),
+				`ConfigRecord {"resourceType":4,"resourceName":"4","name":"follower.replication.throttled.rate","value":"1048576"}`,
+			},
+		},
+		"a move without the destination's sidecar": {plan: move, change: isDown, verdict: "unknown", check: "disks", reason: "broker 4 is not known"},
+		"a move without the leader's sidecar": {
+			plan: move, change: respondWith(1, http.StatusServiceUnavailable, ""), verdict: "unknown", check: "disks", reason: "size",
+		},
+		"a move to a broker that is down": {plan: move, records: []string{fmt.Sprintf(fenced, 4)}, verdict: "unknown", check: "disks"},
+		"a move beside another": {
+			plan: move, verdict: "unknown", check: "disks", reason: "Another reassignment",
+			records: []string{
+				`PartitionRecord {"topicId":"$1","partitionId":1,"replicas":[4,1,2],"isr":[1,2],"addingReplicas":[4],"leader":1}`,
+			},
+		},
+		"a move to two replicas": {plan: reassigning("1,2", "0"), verdict: "safe", reason: "less durable", cost: "orders-0"},
+		"a move to one replica":  {plan: reassigning("1", "0"), minISR: "1", verdict: "unsafe", check: "redundancy"},
+
+		"new partitions":                   {plan: grow, verdict: "safe"},
+		"new partitions without a sidecar": {plan: grow, change: isDown, verdict: "unknown", check: "data"},
+		"new partitions with an old sidecar": {
+			plan: grow, change: respondWith(4, http.StatusOK, `{"groups":[],"offsetsPartitions":[3]}`), verdict: "unknown", reason: "too old",
+		},
+		"new partitions on a broker that is down": {
+			plan: grow, minISR: "3", records: []string{fmt.Sprintf(fenced, 4)}, verdict: "unknown", check: "availability",
+		},
+		"deleting a topic without a group": {plan: `[{"kind":"deleteTopic","topic":"orders"}]`, verdict: "unknown", check: "messages"},
+	} {
+		t.Run(name, inBubble(func(t *testing.T) {
+			w := c.predict(t)
+			s := w.Safety
+			require.NotNil(t, s)
+			assert.Equal(t, c.verdict, s.Verdict, "%+v %+v", s, w.Completeness)
+			assert.Equal(t, cmp.Or(c.check, s.Checks[0].Name), s.Checks[0].Name)
+			assert.Contains(t, s.Reason, c.reason)
+			assert.Contains(t, fmt.Sprint(s.Costs), c.cost)
+		}))
+	}
+}
+
+func TestOnlyTheFirstPageHasAVerdict(t *testing.T) {
+	inBubble(func(t *testing.T) {
+		s := manySidecars(t, 2, nil)
+		post := func(query string) api.Whatif[api.Prediction] {
+			return decode[api.Whatif[api.Prediction]](t, s.sidecars[1].post("/v1/whatif"+query, `[{"kind":"restartBroker","broker":1}]`))
+		}
+		assert.NotNil(t, post("").Safety)
+		assert.Nil(t, post("?after=a").Safety)
+		assert.Nil(t, post("?local=true").Safety, "one sidecar knows too little")
+	})(t)
+}

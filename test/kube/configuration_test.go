@@ -37,6 +37,7 @@ func configuration(t *testing.T, values string, c *corev1.Container) *config.Con
 	}
 	got, err := loader.Load(environ)
 	require.NoError(t, err, "%s\n%v", m.Data["kraftside.yaml"], environ)
+	require.Equal(t, "the chart value config.controllers.tls.enabled", got.Controllers.NameOf("controllers", "tls.enabled"))
 	return got
 }
 

@@ -49,12 +49,17 @@ func (o *oneShotFlags) config() (*config.Config, error) {
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
-	return settings.Load(slices.DeleteFunc(os.Environ(), func(variable string) bool {
+	cfg, err := settings.Load(slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		isConnection := strings.HasPrefix(variable, "KRAFTSIDE_KAFKA_") && !o.isSaved
 		name, _, _ := strings.Cut(variable, "=")
 		isDiagnosis := name == "KRAFTSIDE_GROUPS_RULES" || name == "KRAFTSIDE_CONNECT_STATUS_TOPICS"
 		return !isConnection && !isDiagnosis && !strings.HasPrefix(name, "KRAFTSIDE_POLL_")
 	}))
+	if err == nil && o.commandConfig == "" && cfg.Kafka.IsPlaintext() { // a query has no flags for the settings that advice names
+		cfg.Kafka.PropertyNames = map[string]string{"tls.enabled": "security.protocol", "sasl.mechanism": "sasl.mechanism"}
+		cfg.Kafka.PropertiesFile = "a --command-config file"
+	}
+	return cfg, err
 }
 
 // connect reads the cluster, and returns a client for the result and a note on its limits. If group is not empty, the

@@ -245,7 +245,7 @@ func TestAdvice(t *testing.T) {
 		"TLS to plaintext": {nil, config.Security{TLS: tlsOn, SASL: anonymous},
 			"the listener does not appear to use TLS: use the address of a TLS listener, or set kafka.tls.enabled to false"},
 		"plaintext to TLS": {listener(good, nil), config.Security{TLS: config.TLS{Enabled: config.Off}, SASL: anonymous},
-			"the listener appears to require TLS: set kafka.tls.enabled, or use the address of a listener without TLS"},
+			"the listener appears to require TLS: set kafka.tls.enabled to true, or use the address of a listener without TLS"},
 		"authority": {listener(certificate(other, nil), nil), config.Security{TLS: tlsOn, SASL: anonymous},
 			"the server certificate is signed by an unknown CA: set kafka.tls.ca-file to that CA's certificate"},
 		"system's authorities": {listener(good, nil), config.Security{TLS: config.TLS{Enabled: config.On}, SASL: anonymous},

@@ -16,8 +16,12 @@ const dialTimeout = 10 * time.Second
 // unavailable.
 func (a *Access) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := a.dial(ctx, network, address)
-	if err != nil || a.prefix != "kafka" {
-		return conn, err
+	if err != nil {
+		return nil, err
+	}
+	conn = &checkedConn{Conn: conn}
+	if a.prefix != "kafka" {
+		return conn, nil
 	}
 	return &brokerConn{Conn: conn, access: a, address: address, first: []byte{}}, nil
 }

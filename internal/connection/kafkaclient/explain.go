@@ -48,6 +48,8 @@ func (e *handshakeError) Error() string { return "TLS handshake: " + e.err.Error
 
 func (e *handshakeError) Unwrap() error { return e.err }
 
+const adviceNotKafka = "this is not a Kafka listener: check the host and the port"
+
 // Advice explains a connection or authentication error and how to fix it, in one sentence without a final period. It
 // returns "" for other errors, for example if the server is down or rejects a request.
 func (a *Access) Advice(err error) string {
@@ -56,6 +58,7 @@ func (a *Access) Advice(err error) string {
 	var token *tokenError
 	var credentials *awsError
 	var ticket *kerberosError
+	var protocol *protocolError
 	switch {
 	case err == nil:
 		return ""
@@ -71,8 +74,12 @@ func (a *Access) Advice(err error) string {
 		return a.adviseKerberos(ticket)
 	case errors.As(err, &handshake):
 		return a.adviseHandshake(handshake.err)
+	case errors.As(err, &protocol) && protocol.isTLS:
+		return a.adviseTLS()
+	case protocol != nil:
+		return adviceNotKafka
 	}
-	if advice := cmp.Or(adviseController(err), a.adviseLogin(err)); advice != "" {
+	if advice := cmp.Or(a.adviseController(err), a.adviseLogin(err)); advice != "" {
 		return advice
 	}
 	return a.adviseClosed(err)
@@ -94,6 +101,8 @@ func (a *Access) adviseHandshake(err error) string {
 	case errors.As(err, &invalid):
 		return "the server certificate is expired, not yet valid or not valid for this purpose: renew it, " +
 			"or correct this host's clock"
+	case errors.As(err, &record) && string(record.RecordHeader[:4]) == "HTTP":
+		return adviceNotKafka
 	case errors.As(err, &record), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET),
 		errors.Is(err, context.DeadlineExceeded):
 		return "the listener does not appear to use TLS: " +
@@ -172,8 +181,6 @@ func (a *Access) adviseClosed(err error) string {
 	switch {
 	case alert != "":
 		return alert
-	case strings.Contains(err.Error(), "tls alert record"):
-		return a.adviseTLS()
 	case !errors.As(err, &first):
 		return ""
 	case strings.Contains(first.Error(), "api versions") && a.security.TLS.Enabled == config.Off:
@@ -200,7 +207,7 @@ func (a *Access) tlsSetting(enable bool) string {
 	case a.security.IsProperty("tls.enabled"):
 		return a.protocolProperty(enable, a.security.SASL.Mechanism != config.NoSASL)
 	case enable:
-		return a.set("tls.enabled")
+		return a.set("tls.enabled") + " to true"
 	}
 	return a.set("tls.enabled") + " to false"
 }

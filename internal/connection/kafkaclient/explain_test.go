@@ -21,7 +21,7 @@ func TestAdviceNamesClientProperties(t *testing.T) {
 		scram = "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=M required username=u password=p;"
 	)
 	unknownCA, notTLS := &handshakeError{x509.UnknownAuthorityError{}}, &handshakeError{tls.RecordHeaderError{}}
-	needsTLS := errors.New("the first bytes look like a tls alert record")
+	needsTLS := &protocolError{isTLS: true}
 	badCertificate := &net.OpError{Op: "remote error", Err: errors.New("tls: bad certificate")}
 	for _, c := range []struct {
 		properties, flag     string
@@ -38,7 +38,7 @@ func TestAdviceNamesClientProperties(t *testing.T) {
 		{ssl, "", notTLS, "set security.protocol in FILE to PLAINTEXT", "set controllers.tls.enabled to false"},
 		{scram, "", notTLS, "set security.protocol in FILE to SASL_PLAINTEXT", "set controllers.tls.enabled to false"},
 		{"", "--kafka.tls.ca-file=y", notTLS, "set kafka.tls.enabled to false", "set controllers.tls.enabled to false"},
-		{"", "", needsTLS, "set security.protocol in FILE to SSL,", "set controllers.tls.enabled,"},
+		{"", "", needsTLS, "set security.protocol in FILE to SSL,", "set controllers.tls.enabled to true,"},
 		{scram, "", kerr.IllegalSaslState, "set security.protocol in FILE to SSL", "set controllers.sasl.mechanism to none"},
 		{scram, "", kerr.UnsupportedSaslMechanism, "set sasl.mechanism in FILE to", "set controllers.sasl.mechanism to"},
 		{scram, "", kerr.SaslAuthenticationFailed, "the JAAS option password in FILE", "the JAAS option password in FILE"},

@@ -92,10 +92,13 @@ func apiKeys(answer []byte) (keys []int16) {
 }
 
 // adviseController returns advice for a controller address that was configured as a broker.
-func adviseController(err error) string {
+func (a *Access) adviseController(err error) string {
 	var controller *controllerError
 	if !errors.As(err, &controller) {
 		return ""
+	}
+	if a.security.IsFromChart {
+		return "set the chart value kafka.bootstrap to a broker listener; this address belongs in kafka.controllers"
 	}
 	return "set kafka.bootstrap to a broker listener; this address belongs in metadata.controllers"
 }

@@ -53,6 +53,8 @@ type Security struct {
 	// would provide them if it were added. PropertiesFile is Kafka.CommandConfig.
 	PropertyNames  map[string]string
 	PropertiesFile string
+	// IsFromChart is set if the Helm chart generated the configuration, so that the user knows the settings as chart values.
+	IsFromChart bool
 }
 
 // IsPlaintext reports whether connections use neither TLS nor SASL, so that Kafka's tools need no client properties.

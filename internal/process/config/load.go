@@ -24,11 +24,12 @@ var kafkaFlags = map[string]string{
 // IsKafkaFlag reports whether name, without dashes, is a connection flag of Kafka's tools that a Loader accepts.
 func IsKafkaFlag(name string) bool { return kafkaFlags[name] != "" }
 
-// AcceptAliases makes flags accept each key of aliases in place of the flag that its value names. It replaces any
-// earlier aliases.
+// AcceptAliases makes flags accept each key of aliases in place of the flag that its value names. Earlier aliases
+// stay valid.
 func AcceptAliases(flags *pflag.FlagSet, aliases map[string]string) {
-	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		return pflag.NormalizedName(cmp.Or(aliases[name], name))
+	earlier := flags.GetNormalizeFunc()
+	flags.SetNormalizeFunc(func(f *pflag.FlagSet, name string) pflag.NormalizedName {
+		return earlier(f, cmp.Or(aliases[name], name))
 	})
 }
 
@@ -149,6 +150,7 @@ func (l *Loader) read(environ []string) (*Config, map[string]Origin, error) {
 		c.Kafka.CommandConfig, k.origins[commandConfigKey] = file, Origin{FromFile, file}
 	case file != "":
 		fileErr = k.loadFile(file)
+		c.Kafka.IsFromChart, c.Controllers.IsFromChart = k.isFromChart, k.isFromChart
 		// A pipe cannot be read twice.
 		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
 			c.Groups.RulesFile, c.Topics.RulesFile = file, file
@@ -175,10 +177,12 @@ type keys struct {
 	settings []setting
 	byKey    map[string]*setting
 	origins  map[string]Origin // only for explicitly set keys
+	// isFromChart is set if the configuration file begins with chartMark.
+	isFromChart bool
 }
 
 func newKeys(settings []setting) *keys {
-	k := &keys{settings, map[string]*setting{}, map[string]Origin{}}
+	k := &keys{settings: settings, byKey: map[string]*setting{}, origins: map[string]Origin{}}
 	for i := range settings {
 		k.byKey[settings[i].key] = &settings[i]
 	}

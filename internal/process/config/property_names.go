@@ -17,6 +17,9 @@ func (s *Security) NameOf(prefix, setting string) string {
 	if strings.HasSuffix(setting, "password") { // passwords have no flag or YAML key
 		return variable(prefix + "." + setting)
 	}
+	if s.IsFromChart {
+		return "the chart value config." + prefix + "." + setting
+	}
 	return prefix + "." + setting
 }
 

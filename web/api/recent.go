@@ -35,6 +35,8 @@ type RecentChange struct {
 	Summary string `json:"summary"`
 	// More is the number of other differences.
 	More int `json:"moreChanges"`
+	// OtherSummaries describes up to two significant ones among the other differences. It is absent for a burst.
+	OtherSummaries []string `json:"otherSummaries,omitempty"`
 	// Groups is the number of groups that rebalanced as a result.
 	Groups int `json:"groups"`
 	// Burst is present if the change stands for many similar ones. The other fields then describe the newest, except that
@@ -116,6 +118,8 @@ func NewRecentChanges(v *pipeline.View) []RecentChange {
 		}
 		if len(b) > 1 {
 			c.Burst = &ChangeBurst{Kind: string(e.Changes[0].Kind), Since: Time(b.Since()), TopicPattern: b.TopicPattern()}
+		} else {
+			c.OtherSummaries = e.OtherSummaries()
 		}
 		list = append(list, c)
 	}

@@ -365,9 +365,9 @@ func (a *Status) recent(t *display.Text) {
 		if c.Timestamp < hourAgo && !t.Wide {
 			continue
 		}
-		text := humanize.Escape(c.Summary)
-		if c.More > 0 {
-			text += ", and " + humanize.Count(c.More, "more change")
+		text := humanize.Escape(strings.Join(append([]string{c.Summary}, c.OtherSummaries...), "; "))
+		if more := c.More - len(c.OtherSummaries); more > 0 {
+			text += ", and " + humanize.Count(more, "more change")
 		}
 		if c.Burst != nil {
 			text = describeBurst(c)

@@ -1166,6 +1166,7 @@ export interface RecentChange {
   polled?: Polled;
   summary: string;
   moreChanges: number;
+  otherSummaries?: Array<string>;
   groups: number;
   burst?: ChangeBurst;
 }

@@ -254,6 +254,7 @@ var layers = map[string]layer{
 	"cmd/internal/manual": {
 		why:     "prints topics of the embedded manual as terminal text; kraftside-run must not link it",
 		imports: []string{"docs", "internal/output/display"}},
+	"cmd/internal/timetext":       {why: "parses times as people type or paste them; kraftside-run must not link it"},
 	"cmd/internal/mcpserver":      {why: "offers the queries as tools of the Model Context Protocol", imports: []string{"cmd/internal/cli"}},
 	"internal/evidence/textlog":   {why: "decodes saved or piped logs, and parses the name of their time zone"},
 	"internal/evidence/unwrap":    {why: "recovers an application's lines from archives, exports and prefixed text, oldest first", imports: []string{"internal/evidence/textlog"}},

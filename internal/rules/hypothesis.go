@@ -89,6 +89,16 @@ var catalog = slices.Concat(diskHypotheses, brokerLogHypotheses, brokerHypothese
 
 var inApplicationCatalog = slices.Concat(frameworkHypotheses, applicationHypotheses, podHypotheses)
 
+// CauseTitle returns a noun phrase for the cause with the given name, or "" if this release has no such cause.
+func CauseTitle(name string) string {
+	for i := range catalog {
+		if catalog[i].Name == name {
+			return catalog[i].Title
+		}
+	}
+	return ""
+}
+
 // judgment is the verdict on a hypothesis, with the fact that best explains it.
 type judgment struct {
 	*hypothesis

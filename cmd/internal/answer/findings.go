@@ -26,14 +26,6 @@ func bySeverity(t *display.Text, text string, f *api.Finding) string {
 	return t.Severity(text, f.Severity == "critical", f.Severity == "warning")
 }
 
-// kindText returns the name of a kind of finding, for a list. The identifier stuck is API, but people read "stalled".
-func kindText(kind string) string {
-	if kind == "stuck" {
-		return "stalled"
-	}
-	return humanize.Name(kind)
-}
-
 // findingText prints the full text of a finding in the layout of an answer.
 func findingText(t *display.Text, f *api.Finding) {
 	p := parts{t: t}

@@ -81,11 +81,16 @@ func healthCell(t *display.Text, g *api.Group) string {
 	return t.Severity(health, health == "critical", health == "warning")
 }
 
+// problemCell returns one word, like every cell of the table but the last.
 func problemCell(g *api.Group) string {
-	if f := g.Diagnosis.Problem(); f != nil {
+	switch f := g.Diagnosis.Problem(); {
+	case f == nil:
+		return "-"
+	case f.Kind == "stuck":
 		return kindText(f.Kind)
+	default:
+		return humanize.Name(f.Kind)
 	}
-	return "-"
 }
 
 // healthOrder lists the values of api.Group.Health, worst first.

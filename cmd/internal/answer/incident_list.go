@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -39,7 +41,7 @@ func NewIncidentList(incidents []api.Incident, period string, s Scope) *Incident
 	return list
 }
 
-// Text prints a table with one row per incident. -o wide adds the ID, and the summary with the impact.
+// Text prints a table with one row per incident, and its cause below. -o wide adds the ID, and the summary with the impact.
 func (a *IncidentList) Text(t *display.Text) {
 	defer a.historyNote(t)
 	if len(a.all) == 0 {
@@ -70,6 +72,10 @@ func (a *IncidentList) Text(t *display.Text) {
 		if i.Impact.Groups > 0 {
 			row[len(row)-1] += ", affecting " + humanize.Count(i.Impact.Groups, "group")
 		}
+		cause := causeText(i)
+		if cause != "" && t.Wide {
+			row[len(row)-1] += "; " + cause
+		}
 		if t.Wide {
 			summary := humanize.Escape(i.Finding.Summary)
 			if impact := i.Impact.Describe(); impact != "" {
@@ -78,8 +84,25 @@ func (a *IncidentList) Text(t *display.Text) {
 			row = append(row, humanize.Name(i.ID), summary)
 		}
 		rows = append(rows, row)
+		if cause != "" && !t.Wide { // the row has no room for it
+			rows = append(rows, []string{"  " + cause})
+		}
 	}
 	t.Fit("", rows)
+}
+
+// causeText names the cause of an incident. It returns "" if the kind of the finding is its own cause.
+func causeText(i *api.Incident) string {
+	isSuspect := func(p api.AnswerPart) bool { return p.Role == string(shortanswer.Suspect) }
+	switch {
+	case i.ExplainedBy != nil:
+		return "cause: " + kindText(i.ExplainedBy.Kind)
+	case i.Cause != "": // an incident does not record whether its cause was proven
+		return "likely cause: " + cmp.Or(rules.CauseTitle(i.Cause), identifierText(i.Cause))
+	case slices.ContainsFunc(i.Finding.Parts, isSuspect):
+		return "cause unknown"
+	}
+	return ""
 }
 
 // durationCell formats how long an incident is known to have lasted, without seconds if that is more than a minute.

@@ -247,6 +247,39 @@ func TestClientCertificate(t *testing.T) {
 	require.ErrorContains(t, err, "--ca-file: open")
 }
 
+func TestServerIsAKafkaListener(t *testing.T) {
+	for response, want := range map[string]string{"": "closed the connection", "\x15\x03\x03\x00\x02\x02P": "requires TLS"} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
+				fmt.Fprint(conn, response)
+				conn.Close()
+			}
+		}))
+		_, err := newClient(t, Config{}, s).Groups(t.Context(), Query{})
+		s.Close()
+		require.ErrorContains(t, err, "the server "+want)
+		require.ErrorContains(t, err, "if this is a Kafka broker, use --bootstrap-server")
+	}
+}
+
+func TestBrokerIDs(t *testing.T) {
+	for path, response := range map[string]string{
+		"/v1/brokers":                   `{"brokers":[{"broker":1},{"broker":7}]}`,
+		"/v1/topics/__consumer_offsets": `{"name":"__consumer_offsets","partitions":[{"replicas":[7,1]},{"replicas":[1]}]}`,
+	} {
+		mux := http.NewServeMux()
+		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, response) })
+		mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, `{"error":{"code":"notFound","error":"no such route"}}`, http.StatusNotFound)
+		})
+		s := httptest.NewServer(mux)
+		ids, err := newClient(t, Config{}, s).BrokerIDs(t.Context())
+		s.Close()
+		require.NoError(t, err, path)
+		require.Equal(t, "[1 7]", fmt.Sprint(ids), path)
+	}
+}
+
 func TestNoAnswerInTime(t *testing.T) {
 	release := make(chan struct{})
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))

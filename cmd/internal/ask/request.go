@@ -239,8 +239,20 @@ func (c *Client) unreachable(s *server, err error) error {
 		advice = "pass the signing CA with --ca-file, or the name in the certificate with --server-name"
 	case strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		err, advice = errors.New("the server does not use TLS"), "use an http:// URL"
+	case strings.Contains(err.Error(), `malformed HTTP response "\x15\x03`): // a TLS alert
+		err, advice = errors.New("the server requires TLS"), "use an https:// URL for a sidecar"+c.ifBroker()
+	case errors.Is(err, io.EOF) && c.config.Dial == nil:
+		err, advice = errors.New("the server closed the connection without an HTTP response"), "check the sidecar's port"+c.ifBroker()
 	}
 	return cli.Errorf(cli.Failed, "query %s: %w; %s", s, err, advice)
+}
+
+// ifBroker returns the advice to append if the server may be a Kafka broker.
+func (c *Client) ifBroker() string {
+	if c.config.NeedsSidecar {
+		return "; --server does not take the address of a Kafka broker"
+	}
+	return "; if this is a Kafka broker, use --bootstrap-server instead of --server"
 }
 
 // readToken returns the first non-empty line of a file.

@@ -210,7 +210,7 @@ func writeFlags(b *strings.Builder, flags *pflag.FlagSet, groups []flagGroup) (l
 }
 
 // timeExamples matches the list of time formats, which the manual has once.
-var timeExamples = regexp.MustCompile(`TIME: 15m, .* prints`)
+var timeExamples = regexp.MustCompile(`TIME: 15m, .* timestamp`)
 
 // jsonOutline returns the field names in the JSON encoding of t. HTTP API types appear by name, because the OpenAPI
 // document describes them. The result is empty for a scalar, and for a list or map of scalars.

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
-	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/process/fault"
 	"github.com/kraftside/kraftside/web/api"
@@ -90,6 +89,9 @@ var named = map[string]struct {
 func (s *source) completeNames(c *cobra.Command) {
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		value, _ := pflag.UnquoteUsage(f)
+		if value == "ID" || value == "NAME" { // as in --broker ID
+			value = strings.ToUpper(f.Name)
+		}
 		if kind, ok := named[value]; ok {
 			_ = c.RegisterFlagCompletionFunc(f.Name,
 				func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
@@ -177,19 +179,10 @@ func topicNames(ctx context.Context, a querier, _ string) (all []string, err err
 	return all, nil
 }
 
-// brokerNames returns the IDs of the brokers that host replicas of __consumer_offsets.
 func brokerNames(ctx context.Context, a querier, _ string) (all []string, err error) {
-	topic, err := a.Topic(ctx, kafka.OffsetsTopic)
-	if err != nil {
-		return nil, err
-	}
-	var ids []kafka.NodeID
-	for _, p := range topic.Partitions {
-		ids = append(ids, p.Replicas...)
-	}
-	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
+	ids, err := a.BrokerIDs(ctx)
+	for _, id := range ids {
 		all = append(all, strconv.Itoa(int(id)))
 	}
-	return all, nil
+	return all, err
 }

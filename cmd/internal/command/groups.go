@@ -49,7 +49,7 @@ Labels come from groups.rules.
 		Args: takes(0, 1, "specify at most one group"),
 		RunE: func(c *cobra.Command, args []string) error {
 			q.Severity, q.Label = strings.Join(severities, ","), strings.Join(labels, ",")
-			q.Kind = strings.ReplaceAll(strings.Join(kinds, ","), "stalled", "stuck") // the list prints the former
+			q.Kind = kindIdentifiers(kinds)
 			if len(args) == 1 && q != (ask.Query{}) {
 				return cli.Errorf(cli.BadUsage, "groups: --verdict, --type, --state, --match, --topic, --severity, --kind and "+
 					"--label filter the list and cannot be combined with a group ID")
@@ -131,4 +131,13 @@ func showGroup(
 		Scheme: scheme}
 	sort(one)
 	return a.print(out, one, one.Details)
+}
+
+// kindIdentifiers returns the values of --kind as a list of identifiers. A user may type them as the output prints them.
+func kindIdentifiers(values []string) string {
+	kinds := strings.Split(strings.Join(values, ","), ",")
+	for i := range kinds {
+		kinds[i] = answer.KindOf(kinds[i])
+	}
+	return strings.Join(kinds, ",")
 }

@@ -82,7 +82,7 @@ func TestAllBrokersDownIsOneCriticalFinding(t *testing.T) {
 	require.Regexp(t, `^1 cluster problem\n  critical +All 3 brokers are down`, run("status"))
 	require.Regexp(t, `^CRITICAL  All 3 brokers are down`, run("explain --cluster"))
 	require.Regexp(t, `^CRITICAL  Broker 2 is down`, run("explain --broker 2"))
-	require.Regexp(t, `^SUBJECT .*\nthe cluster +critical .* brokersDown\n$`, run("incidents"))
+	require.Regexp(t, `^SUBJECT .*\nthe cluster +critical .* brokers down\n$`, run("incidents"))
 	require.Contains(t, run("report --cluster"), "This critical incident began")
 	require.Equal(t, "critical", status.Overview("prod").Health)
 

@@ -80,19 +80,22 @@ func TestHelpCoversEveryFlag(t *testing.T) {
 
 func TestHelpTopics(t *testing.T) {
 	for topic, want := range map[string][]string{
-		"crashLoop":            {"crashLoop (finding)\n", "* Fix: ", "See also", "rebalanceStorm"},
-		"CRASH loop":           {"crashLoop (finding)\n"},
-		"stalled":              {"stuck (finding)\n"},
-		"poison pill":          {"badRecord (root cause)\n"},
-		"accessRevoked":        {"accessRevoked (root cause)\n", "* Place: cluster\n", "* Evidence: "},
-		"oomKilled":            {"oomKilled (root cause)\n", "* Evidence: ", "See also"},
-		"memberJoined":         {"memberJoined (rebalance cause)\n", "* Fix: "},
-		"openTransaction":      {"(finding)\n", "(root cause)\n"},
-		"notifications":        {"Notifications\n---"},
-		"kraftsidegroupbehind": {"KraftsideGroupBehind\n", "\n    kraftside groups GROUP --sort lag\n"},
-		"ui":                   {"Usage:", "kraftside help ui.md"},
-		"ui.md":                {"Web UI\n---"},
-		"manual":               {"Pages:", " ui.md", "Findings:", "Root causes:", "Rebalance causes", "KraftsideStale"},
+		"crashLoop":              {"crashLoop (finding)\n", "* Fix: ", "See also", "rebalanceStorm"},
+		"CRASH loop":             {"crashLoop (finding)\n"},
+		"stalled":                {"stuck (finding)\n"},
+		"poison pill":            {"badRecord (root cause)\n"},
+		"accessRevoked":          {"accessRevoked (root cause)\n", "* Place: cluster\n", "* Evidence: "},
+		"oomKilled":              {"oomKilled (root cause)\n", "* Evidence: ", "See also"},
+		"memberJoined":           {"memberJoined (rebalance cause)\n", "* Fix: "},
+		"openTransaction":        {"(finding)\n", "(root cause)\n"},
+		"notifications":          {"Notifications\n---"},
+		"kraftsidegroupbehind":   {"KraftsideGroupBehind\n", "\n    kraftside groups GROUP --sort lag\n"},
+		"ui":                     {"Usage:", "kraftside help ui.md"},
+		"pagerduty":              {"Alertmanager", "notifications"},
+		"how do I set up alerts": {"Topics that mention", "monitoring"},
+		"slack":                  {"Topics that mention", "notifications", "Slack", "kraftside help notifications"},
+		"ui.md":                  {"Web UI\n---"},
+		"manual":                 {"Pages:", " ui.md", "Findings:", "Root causes:", "Rebalance causes", "KraftsideStale"},
 	} {
 		o := runLine("help " + topic)
 		require.Zero(t, o.code, o.stderr)
@@ -104,6 +107,7 @@ func TestHelpTopics(t *testing.T) {
 	}
 	for topic, want := range map[string]string{
 		"crashlop": "did you mean crashLoop?", "explian": "did you mean explain?", "../go.mod": "kraftside help manual",
+		"kip-99999": "it mentions KIP-",
 	} {
 		o := runLine("help " + topic)
 		assert.Equal(t, cli.BadUsage, o.code)

@@ -24,7 +24,7 @@ func incidentsCommand(out *display.Output) *cobra.Command {
 one group. The groups that a broker outage held up are part of its incident, and are listed only with -o wide. Ongoing incidents
 come first, and critical incidents precede warnings. -o wide adds each incident's ID, summary and impact.
 
-To see the cause of an incident, run kraftside explain GROUP, with --at if the incident has ended.
+For the evidence, run kraftside explain GROUP, with --at if the incident has ended.
 
 ` + sourceHelp,
 		Example: `  kraftside incidents

@@ -52,10 +52,12 @@ func joinBooleanValues(root *cobra.Command, args []string) []string {
 	return joined
 }
 
-// kafkaFlagHint returns the hint for a connection flag of Kafka's tools on a command that queries sidecars, or "".
-func kafkaFlagHint(c *cobra.Command, flag string) string {
-	if c.Flag("server") == nil || !config.IsKafkaFlag(strings.TrimPrefix(flag, "--")) {
-		return ""
+// acceptPluralBootstrap lets c and its subcommands accept --bootstrap-servers, as the client property is spelled.
+func acceptPluralBootstrap(c *cobra.Command) {
+	if c.Flags().Lookup("bootstrap-server") != nil && !takesSettings(c) {
+		withFlagAlias(c, "bootstrap-servers", "bootstrap-server")
 	}
-	return "; pass " + flag + " to kraftside run, and specify that sidecar with --server"
+	for _, sub := range c.Commands() {
+		acceptPluralBootstrap(sub)
+	}
 }

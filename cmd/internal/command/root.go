@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +39,7 @@ func execute(ctx context.Context, args []string, in io.Reader, out *display.Outp
 	root.SetArgs(joinBooleanValues(root, args))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes any forwarded port
-	err := cli.Catch(out.Err, func() error { return root.ExecuteContext(ctx) })
+	err := cli.Catch(out.Err, func() error { return withSubcommandHint(root.ExecuteContextC(ctx)) })
 	var coded *cli.Error
 	if err != nil && !started && !errors.As(err, &coded) {
 		return cli.Errorf(cli.BadUsage, "%w", err) // a cobra error: the command never started
@@ -87,6 +86,7 @@ func newRoot(out *display.Output) *cobra.Command {
 		cobra.FixedCompletions(display.Formats(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	root.SetFlagErrorFunc(flagError)
 	root.AddCommand(commands(out)...)
+	acceptPluralBootstrap(root)
 	root.SetHelpCommand(helpCommand(root, out))
 	root.InitDefaultCompletionCmd()
 	strictCompletion(root)
@@ -141,21 +141,18 @@ func knownCommand(root *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	return unknownCommand(root, args[0])
+	return unknownCommand(root, args)
 }
 
-func unknownCommand(root *cobra.Command, name string) error {
-	hint := cli.DidYouMean(name, commandNames(root))
-	if hint == "" {
-		hint = "; run kraftside help for a list"
-	}
-	return cli.Errorf(cli.BadUsage, "unknown command %s%s", humanize.Name(name), hint)
+// unknownCommand returns the error for a command line whose first argument is not a command.
+func unknownCommand(root *cobra.Command, args []string) error {
+	return cli.Errorf(cli.BadUsage, "unknown command %s%s", humanize.Name(args[0]), commandHint(root, args))
 }
 
 // flagError turns a flag parsing error into a usage error.
 func flagError(c *cobra.Command, err error) error {
 	if before := c.Flags().Args(); !c.HasParent() && len(before) > 0 {
-		return unknownCommand(c, before[0]) // the flag probably belongs to the intended command
+		return unknownCommand(c, before) // the flag probably belongs to the intended command
 	}
 	where := ""
 	if c.HasParent() {
@@ -179,19 +176,26 @@ func flagError(c *cobra.Command, err error) error {
 		return cli.Errorf(cli.BadUsage, "%s%w; see %s --help", where, err, c.CommandPath())
 	}
 	flag := "--" + unknown.GetSpecifiedName()
-	if unknown.GetSpecifiedShortnames() != "" {
+	if letters, _, _ := strings.Cut(unknown.GetSpecifiedShortnames(), "="); c.Flag(letters) != nil {
+		return cli.Errorf(cli.BadUsage, "%sunknown flag -%s; did you mean --%[2]s?", where, letters)
+	} else if letters != "" {
 		flag = "-" + unknown.GetSpecifiedName()
 	}
-	return cli.Errorf(cli.BadUsage, "%sunknown flag %s%s", where, flag,
-		cmp.Or(kafkaFlagHint(c, flag), nearestFlag(c, flag)))
+	return cli.Errorf(cli.BadUsage, "%sunknown flag %s%s", where, flag, flagHint(c, flag))
 }
 
-// nearestFlag returns the hint to append to an unknown-flag error.
-func nearestFlag(c *cobra.Command, flag string) string {
+// flagHint returns the hint to append to an unknown-flag error.
+func flagHint(c *cobra.Command, flag string) string {
+	if hint := foreignFlagHint(c, strings.TrimLeft(flag, "-")); hint != "" {
+		return "; " + hint
+	}
 	var flags []string
 	c.Flags().VisitAll(func(f *pflag.Flag) { flags = append(flags, "--"+f.Name) })
 	if hint := cli.DidYouMean(flag, flags); hint != "" && strings.HasPrefix(flag, "--") {
 		return hint
+	}
+	if !c.HasParent() { // kcat and Kafka's scripts take no command
+		return "; begin with a command, as in kraftside status --bootstrap-server HOST:PORT, or see kraftside --help"
 	}
 	return fmt.Sprintf("; see %s --help", c.CommandPath())
 }

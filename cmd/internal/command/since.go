@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/ask"
 	"github.com/kraftside/kraftside/cmd/internal/cli"
+	"github.com/kraftside/kraftside/cmd/internal/timetext"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/output/display"
 )
@@ -44,7 +45,7 @@ const lastHour, lastDay = "1h", "24h"
 // default.
 func (p *period) addFlag(c *cobra.Command, items, defaultText string) {
 	c.Flags().StringVar(&p.since.text, "since", "",
-		"include "+items+" since `TIME`: 15m, 2d, 14:07, yesterday 11pm, 2006-01-02 or any timestamp that kraftside prints ("+defaultText+")")
+		"include "+items+" since `TIME`: 15m, 2d, 14:07, Sunday 11pm, 2006-01-02 or a pasted timestamp ("+defaultText+")")
 }
 
 func (p *period) addUntil(c *cobra.Command) {
@@ -96,12 +97,12 @@ func (p *period) parse(clock humanize.Clock) (err error) {
 		if m.text == "" {
 			continue
 		}
-		if m.at, m.ago, err = clock.Parse(m.text); err != nil {
+		if m.at, m.ago, err = timetext.Parse(clock, m.text); err != nil {
 			return cli.Errorf(cli.BadUsage, "%s: --%s %s: %w", command, flag, humanize.Name(m.text), err)
 		}
 	}
 	// At 23:00, "22:00 until 06:00" means last night, although each time alone is its latest occurrence.
-	if humanize.IsTimeOfDay(p.since.text) && humanize.IsTimeOfDay(p.until.text) && p.since.at.After(p.until.at) {
+	if timetext.IsTimeOfDay(p.since.text) && timetext.IsTimeOfDay(p.until.text) && p.since.at.After(p.until.at) {
 		if later := p.until.at.AddDate(0, 0, 1); later.Day() == p.since.at.Day() {
 			p.until.at = later
 		} else {
@@ -173,7 +174,7 @@ func (p *period) text(out *display.Output) string {
 		length := map[string]string{lastHour: "hour", lastDay: "24 hours"}[p.since.text]
 		return out.Clock.InTheLast(length) + "; use --since to look further back"
 	case p.since.isRelative():
-		return out.Clock.InTheLast(humanize.Escape(humanize.Length(p.since.text)))
+		return out.Clock.InTheLast(humanize.Escape(timetext.Length(p.since.text)))
 	}
 	return "since " + out.Clock.Format(p.since.at.UnixMilli())
 }

@@ -16,6 +16,7 @@ import (
 	files "github.com/kraftside/kraftside/cmd/internal/offline"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/internal/rules/grouprules"
@@ -48,6 +49,7 @@ type querier interface {
 	Whatif(ctx context.Context, changes []whatif.Change) (*api.Whatif[api.Prediction], error)
 	Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Completeness, error)
 	Topic(ctx context.Context, name string) (*api.OneTopic, error)
+	BrokerIDs(ctx context.Context) ([]kafka.NodeID, error)
 	Diagnosis(ctx context.Context, id subject.ID) (*api.SubjectDiagnosis, error)
 	Lag(ctx context.Context, which ask.Past) ([]api.LagSpan, error)
 	Rates(ctx context.Context, group string) ([]api.RateSpan, error)

@@ -104,7 +104,7 @@ var calls = []struct {
 	{"others", nil, []string{
 		"run --config nowhere", "run --log.level loud", "completion bash", "completion zsh", "completion fish",
 		"completion powershell", "completion csh",
-		"help groups", "help nothing", "--help", "nothing", "groups --nothing", "groups -o xml",
+		"help groups", "help nothing", "help xyzzy", "--help", "nothing", "groups --nothing", "groups -o xml",
 		"status FILES --utc -o yaml", "status FILES -o wide",
 	}},
 }

@@ -99,6 +99,11 @@ func (f *Files) Topic(ctx context.Context, name string) (*api.OneTopic, error) {
 	return answer, err
 }
 
+// BrokerIDs returns the sorted IDs of the registered brokers.
+func (f *Files) BrokerIDs(ctx context.Context) ([]kafka.NodeID, error) {
+	return f.client.BrokerIDs(ctx)
+}
+
 // Diagnosis returns the diagnosis of a broker, a topic or the cluster.
 func (f *Files) Diagnosis(ctx context.Context, id subject.ID) (*api.SubjectDiagnosis, error) {
 	if f.noMetadata != nil {

@@ -84,3 +84,10 @@ func (c Clock) InTheLast(length string) string {
 	}
 	return "in the last " + length + " of the log"
 }
+
+func (c Clock) zone() *time.Location {
+	if c.Zone == nil {
+		return time.UTC
+	}
+	return c.Zone
+}

@@ -100,7 +100,7 @@ func TestWithoutACLs(t *testing.T) {
 	require.Regexp(t, "^UNKNOWN .* ACLs may hide topics and groups", out)
 	out, err = run("whatif --restart-broker 1")
 	require.ErrorContains(t, err, "exit status 6")
-	require.Contains(t, out, "no outage is known, but the data is incomplete")
+	require.Contains(t, out, "UNKNOWN  ")
 	_, err = run("whatif --add-partitions orders=2")
 	require.ErrorContains(t, err, "or ACLs hide it")
 

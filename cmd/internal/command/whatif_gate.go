@@ -1,8 +1,10 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,10 +39,12 @@ func (g *gateFlags) run(ctx context.Context, out *display.Output, s *source, cha
 	}
 	p := &predictor{source: s, out: out, changes: changes, stop: func() {}}
 	defer func() { p.stop() }()
-	w, err := p.predict(ctx)
+	predict := p.predict
 	if g.wait > 0 {
-		w, err = p.awaitSafe(ctx, g.wait, w, err)
+		waiter := safetyWaiter{predict: p.predict, limit: g.wait, mustSettle: safety.StopsBrokers(changes), log: out.Err}
+		predict = waiter.await
 	}
+	w, err := predict(ctx)
 	if err != nil {
 		return err
 	}
@@ -93,35 +97,41 @@ func (p *predictor) predict(ctx context.Context) (*answer.Whatif, error) {
 	return answer.NewWhatif(got, p.opened.files != nil), nil
 }
 
-// awaitSafe takes the result of the first prediction, and returns that of the last. It retries a failed query, because a sidecar restarts
-// with its broker.
-func (p *predictor) awaitSafe(ctx context.Context, limit time.Duration, w *answer.Whatif, err error) (*answer.Whatif, error) {
-	deadline, said := time.Now().Add(limit), ""
+// safetyWaiter repeats a prediction until it is safe.
+type safetyWaiter struct {
+	predict func(context.Context) (*answer.Whatif, error)
+	limit   time.Duration
+	// mustSettle is set if the verdict must stay safe for settleTime.
+	mustSettle bool
+	log        io.Writer
+}
+
+// await returns the result of the last prediction. It retries a failed query, because a sidecar restarts with its broker.
+func (s *safetyWaiter) await(ctx context.Context) (*answer.Whatif, error) {
+	deadline, said := time.Now().Add(s.limit), ""
 	var safeSince time.Time // by the clock of asOf
 	for {
-		if code := cli.ExitCode(err); code == cli.BadUsage || code == cli.NotFound {
+		w, err := s.predict(ctx)
+		switch code := cli.ExitCode(err); {
+		case code == cli.BadUsage, code == cli.NotFound:
 			return nil, err
-		}
-		if err == nil && w.Safety.Verdict == safety.Safe {
-			if safeSince.IsZero() {
-				safeSince = asOf(w)
-			}
-			if !safety.StopsBrokers(p.changes) || asOf(w).Sub(safeSince) >= settleTime {
+		case err == nil && w.Safety.Verdict == safety.Safe:
+			safeSince = cmp.Or(safeSince, asOf(w))
+			if !s.mustSettle || asOf(w).Sub(safeSince) >= settleTime {
 				return w, nil
 			}
-		} else {
-			if safeSince = (time.Time{}); !time.Now().Before(deadline) {
-				return w, err
-			}
+		case !time.Now().Before(deadline):
+			return w, err
+		default:
+			safeSince = time.Time{}
 			if reason := waitingFor(w, err); reason != said {
-				fmt.Fprintf(p.out.Err, "kraftside: waiting: %s\n", humanize.Escape(reason))
+				fmt.Fprintf(s.log, "kraftside: waiting: %s\n", humanize.Escape(reason))
 				said = reason
 			}
 		}
 		if err := pause.For(ctx, waitInterval); err != nil {
 			return nil, err
 		}
-		w, err = p.predict(ctx)
 	}
 }
 

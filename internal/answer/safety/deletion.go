@@ -58,6 +58,7 @@ const recentWrite = 5 * 60_000
 // Check returns results for Facts.Checked, about the users of the topic that no group shows.
 func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	topic, traffic := "topic "+humanize.Name(d.Name), d.Traffic
+	isEmpty := d.Size.Bytes != nil && *d.Size.Bytes == 0
 	switch {
 	case slices.Contains(ownTopics, d.Name):
 		return []check{unsafe(messages, "Kafka keeps its own state in "+topic, "do not delete it")}
@@ -66,11 +67,14 @@ func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	case traffic.LastWriteMaxAgeMs != nil && *traffic.LastWriteMinAgeMs < recentWrite:
 		all = append(all, unsafe(writes, topic+" is still in use. Its last write was "+traffic.DescribeLastWrite(),
 			"stop its producers, and wait for "+humanize.Seconds(recentWrite)))
+	case *traffic.LastWriteMinAgeMs < recentWrite && !isEmpty:
+		all = append(all, unknown(writes, "kraftside has watched "+topic+" for only "+humanize.Seconds(*traffic.LastWriteMinAgeMs)+
+			", so it may have missed a producer", "confirm that its producers have stopped"))
 	default:
 		all = append(all, safe(writes, topic+" has received no message for at least "+humanize.Seconds(*traffic.LastWriteMinAgeMs)))
 	}
 	// Flink, Spark, Kafka Connect's own topics and the changelogs of Kafka Streams need no group.
-	if isEmpty := d.Size.Bytes != nil && *d.Size.Bytes == 0; !d.HasGroups && !isEmpty {
+	if !d.HasGroups && !isEmpty {
 		all = append(all, unknown(messages, "no group has consumed "+topic+", so its messages may be needed by a consumer without a group",
 			"confirm with the topic's owner that they are not needed"))
 	}

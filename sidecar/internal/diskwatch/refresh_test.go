@@ -1,0 +1,32 @@
+package diskwatch
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+func TestRefresherReadsOnlyAnAgedReading(t *testing.T) {
+	watch(t, kafka.NoNode, nil, func(*world) {}, func(w *world) {
+		requests := 0
+		r := Refresher{Testimony: w.registry, Broker: func(id kafka.NodeID) kmsg.Requestor {
+			requests++
+			return fakeBroker{w, id}
+		}}
+		available := func() int64 { return r.Disks(t.Context(), 1).Dirs[0].Available }
+		time.Sleep(2 * time.Second)
+		before := available()
+		assert.Zero(t, requests)
+
+		w.change(func() { w.size += 20 * gib })
+		time.Sleep(10 * time.Second)
+		assert.Equal(t, before-20*gib, available())
+		assert.Equal(t, before-20*gib, available())
+		assert.Nil(t, r.Disks(t.Context(), 7), "the watcher has never reached that broker")
+		assert.Equal(t, 1, requests)
+	})
+}

@@ -137,6 +137,9 @@ func (w *Watcher) take(n *node, l *listener, p plan, r *result) {
 	}
 	n.takeState(r.state, l, now.UnixMilli())
 	n.contact.OtherListener, n.contact.Bootstrap = r.detours.other, r.detours.seed
+	if n.contact.Quorum == testimony.Hangs && r.state != testimony.Responds {
+		w.handOverSilence()
+	}
 	n.takeOffset(r.offset, now.UnixMilli())
 	w.quorum.isAsking = w.quorum.isAsking && !p.asksQuorum
 	if p.asksQuorum && n.contact.StillSince != 0 {
@@ -144,5 +147,15 @@ func (w *Watcher) take(n *node, l *listener, p plan, r *result) {
 	}
 	if !n.isController {
 		w.quorum.takeProgress(n, r.probe.State != "", now)
+	}
+}
+
+// handOverSilence keeps the evidence of a lost quorum when the broker that has supplied it fails. The other brokers hold it until their
+// offsets advance. Otherwise, the quorum would seem to be back until the controllers are asked again.
+func (w *Watcher) handOverSilence() {
+	for _, other := range w.nodes {
+		if c := &other.contact; c.StillSince != 0 && c.Quorum == "" {
+			c.Quorum = testimony.Hangs
+		}
 	}
 }

@@ -63,7 +63,11 @@ func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	case slices.Contains(ownTopics, d.Name):
 		return []check{unsafe(messages, "Kafka keeps its own state in "+topic, "do not delete it")}
 	case traffic == nil || traffic.LastWriteMinAgeMs == nil:
-		all = append(all, unknown(writes, "it is not known whether producers still write to "+topic, ""))
+		text := "it is not known whether producers still write to " + topic
+		if traffic != nil && traffic.Problem != "" {
+			text += ": " + humanize.Escape(traffic.Problem)
+		}
+		all = append(all, unknown(writes, text, "confirm that its producers have stopped"))
 	case traffic.LastWriteMaxAgeMs != nil && *traffic.LastWriteMinAgeMs < recentWrite:
 		all = append(all, unsafe(writes, topic+" is still in use. Its last write was "+traffic.DescribeLastWrite(),
 			"stop its producers, and wait for "+humanize.Seconds(recentWrite)))

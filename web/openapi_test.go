@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	_ "embed"
 	"errors"
 	"fmt"
 	"io"
@@ -34,6 +35,11 @@ import (
 	"github.com/kraftside/kraftside/test/surface"
 	"github.com/kraftside/kraftside/web/api"
 )
+
+// openAPIDocument is the file of which the server embeds a compressed copy.
+//
+//go:embed openapi.json
+var openAPIDocument string
 
 // contract validates requests and responses against an OpenAPI document. Unlike the published document, it rejects
 // undocumented fields. Besides the tests in this file, it checks every response of a scenario's get and post methods.
@@ -292,7 +298,7 @@ func TestOpenAPIServed(t *testing.T) {
 	r, _ := localRequest("/v1/openapi.json")
 	require.Equal(t, http.StatusUnauthorized, serveChecked(t, s, r).Code)
 	r.Header.Set("Authorization", "Bearer secret")
-	require.True(t, serveChecked(t, s, r).Body.String() == openAPIDocument)
+	require.True(t, serveChecked(t, s, r).Body.String() == openAPIDocument, "openapi.json.gz is out of date; run go test ./web/api -rewrite")
 }
 
 // The handler that stands in for a Server responds with a different body than the Server's own errors.

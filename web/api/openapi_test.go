@@ -5,7 +5,10 @@
 package api
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"flag"
 	"os"
 	"reflect"
@@ -22,11 +25,16 @@ const openAPIFile = "../openapi.json"
 
 // TestOpenAPIIsCurrent compares the committed document with the generated one, or replaces it with -rewrite.
 func TestOpenAPIIsCurrent(t *testing.T) {
-	want, err := json.MarshalIndent(newDocument(t), "", "\t") // the binary embeds every byte
+	want, err := json.MarshalIndent(newDocument(t), "", "\t")
 	require.NoError(t, err)
 	want = append(want, '\n')
 	if flag.Lookup("rewrite").Value.String() == "true" {
 		require.NoError(t, os.WriteFile(openAPIFile, want, 0o644))
+		var compressed bytes.Buffer
+		out := gzip.NewWriter(&compressed)
+		_, err := out.Write(want)
+		require.NoError(t, errors.Join(err, out.Close()))
+		require.NoError(t, os.WriteFile(openAPIFile+".gz", compressed.Bytes(), 0o644))
 	}
 	got, err := os.ReadFile(openAPIFile)
 	require.NoError(t, err)

@@ -37,9 +37,6 @@ log and __consumer_offsets. They are also shown if they reveal a problem.
 
 With several targets, status prints one line per cluster, as soon as that cluster responds.
 
-With --check, the exit code is 3 if a broker, the cluster or a group has a warning or a critical finding, and 6 if
-none has but one may have been missed.
-
 ` + sourceHelp,
 		Example: `  kraftside status -w
   kraftside status --all-targets`,
@@ -88,7 +85,7 @@ none has but one may have been missed.
 		},
 	}
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "refresh every 2 seconds until interrupted")
-	c.Flags().BoolVar(&check, "check", false, "exit with 0 if no problem exists, 3 if one does, and 6 if that is unknown")
+	c.Flags().BoolVar(&check, "check", false, "exit with 3 if there is a warning or a critical finding, and with 6 if one may have been missed")
 	s.addFlags(c)
 	s.acceptSeveral()
 	return c

@@ -34,10 +34,9 @@ A change happens in steps, and the steps that a group observes depend on when it
 prediction is therefore a range. Some groups rebalance only if a heartbeat arrives between two steps, and others are
 unaffected until a later event makes their coordinator refresh the metadata.
 
-With --check or --wait, the exit code is 0 if the change is safe, 3 if it is unsafe, and 6 if that is unknown. Without
-them, exit code 3 means that the change takes something out of service, leaves a partition with fewer replicas than
-min.insync.replicas, may destroy unconsumed messages, or may make at least one group rebalance. Exit code 2 means that
-the change is not possible, and exit code 4 that it names a missing topic, partition or broker.
+Without --check or --wait, exit code 3 means that the change takes something out of service, leaves a partition with
+fewer replicas than min.insync.replicas, may destroy unconsumed messages, or may make at least one group rebalance. Exit
+code 2 means that the change is not possible, and exit code 4 that it names a missing topic, partition or broker.
 
 ` + sourceHelp,
 		Example: `  kraftside whatif --restart-broker 2 --wait 15m

@@ -3,7 +3,6 @@ package safety
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
@@ -98,8 +97,7 @@ func Stopped(p *api.Prediction) (_ api.SafetyCheck, isStopped bool) {
 		if p.Advice != nil {
 			advice = humanize.Escape(*p.Advice)
 		}
-		why := humanize.Escape(strings.TrimPrefix(p.Why[0], wording.PlanApplicationFails("", true)))
-		return unsafe(applications, "Kafka Streams application "+humanize.Name(p.Group)+" will shut down: "+why, advice), true
+		return unsafe(applications, "in Kafka Streams group "+humanize.Name(p.Group)+", "+humanize.Escape(p.Why[0]), advice), true
 	case slices.Contains(p.Why, wording.PlanPreviewNotUpgradable):
 		return unsafe(applications, "group "+humanize.Name(p.Group)+" will lose its members: "+wording.PlanPreviewNotUpgradable,
 			wording.PlanLeavePreview), true

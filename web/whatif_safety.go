@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
@@ -34,24 +35,29 @@ func (s *Server) measurePlan(r *http.Request, v *pipeline.View, plan *whatif.Pla
 	if deleted := existingTopics(v.Image, own.DeletedTopics); deleted != nil {
 		own.Sizes = s.ownSizes(r, v, deleted, patience)
 	}
-	own.Checks = s.checkCluster(v, changes)
+	own.Checks = s.checkCluster(v, plan, changes)
 	if safety.DependsOnGroups(changes) {
-		own.Checks = append(own.Checks, stoppedApplications(v, plan)...)
+		own.Checks = append(own.Checks, stoppedApplications(v, plan, changes)...)
 	}
 }
 
-func stoppedApplications(v *pipeline.View, plan *whatif.Plan) (all []api.SafetyCheck) {
+func stoppedApplications(v *pipeline.View, plan *whatif.Plan, changes []whatif.Change) []api.SafetyCheck {
+	var stopped, blocked []api.SafetyCheck
 	for g := range v.GroupsFrom("") {
-		if !v.Answers(g) || len(all) == maxStopped {
+		if !v.Answers(g) || len(stopped) == maxStopped {
 			continue
 		}
-		if p, isAffected := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer}); isAffected {
-			if found, isStopped := safety.Stopped(api.NewPrediction(v, g, p)); isStopped {
-				all = append(all, found)
-			}
+		p, isAffected := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer})
+		if !isAffected {
+			continue
+		}
+		if found, isStopped := safety.Stopped(api.NewPrediction(v, g, p)); isStopped {
+			stopped = append(stopped, found)
+		} else if found, isBlocked := safety.Blocked(g.Group, changes); isBlocked && len(blocked) < maxStopped {
+			blocked = append(blocked, found)
 		}
 	}
-	return all
+	return append(stopped, blocked...)
 }
 
 func existingTopics(m *image.MetadataImage, deleted []api.DeletedTopic) (all []image.Topic) {
@@ -94,7 +100,7 @@ func configsOf(v *pipeline.View) brokerconfig.Configs {
 	return brokerconfig.Configs{Log: v.Image.Configs(), Told: v.BrokerConfigs}
 }
 
-func (s *Server) checkCluster(v *pipeline.View, changes []whatif.Change) []api.SafetyCheck {
+func (s *Server) checkCluster(v *pipeline.View, plan *whatif.Plan, changes []whatif.Change) []api.SafetyCheck {
 	found, _ := s.checker(v).CheckSubject(subject.OfCluster())
 	c := safety.Cluster{
 		Image: v.Image, Configs: configsOf(v), Health: s.healthOf(v), Quorum: api.QuorumOf(v), HasQuorum: true,
@@ -104,22 +110,25 @@ func (s *Server) checkCluster(v *pipeline.View, changes []whatif.Change) []api.S
 		access := s.o.AccessLevel()
 		c.HasQuorum = access == nil || !access.ZooKeeper
 	}
-	return c.Check(changes)
+	return c.Check(plan, changes)
 }
 
 // mergeFacts adds the sidecars' contributions to f. freshest is the broker whose sidecar has the newest metadata.
 func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, details map[kafka.NodeID]*whatifDetails, freshest kafka.NodeID) {
 	sizes := make(api.LeaderSizes)
 	f.Copying = details[v.NodeID].Copying
+	if details[freshest].Checks == nil { // this sidecar's checks say whether its own metadata is current
+		freshest = v.NodeID
+	}
 	for _, broker := range slices.Sorted(maps.Keys(details)) {
 		d := details[broker]
 		switch {
 		case d.Checks == nil:
-			f.HasOldSidecar = f.HasOldSidecar || broker == freshest || safety.DependsOnGroups(f.Changes)
+			f.HasOldSidecar = f.HasOldSidecar || safety.DependsOnGroups(f.Changes)
 		case broker == freshest:
 			f.Checked = append(f.Checked, d.Checks...)
 		default:
-			f.Checked = append(f.Checked, safety.OnlyStopped(d.Checks)...)
+			f.Checked = append(f.Checked, safety.Firsthand(d.Checks)...)
 		}
 		if sizes.Add(d.Sizes); f.Copying != nil && broker != v.NodeID {
 			f.Copying.Add(d.Copying)
@@ -133,6 +142,8 @@ func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, 
 		name := topics[i].Name()
 		hasGroups := slices.ContainsFunc(f.Deleted, func(d api.DeletedTopic) bool { return d.Topic == name && len(d.Groups) > 0 })
 		deleted := safety.DeletedTopic{Name: name, HasGroups: hasGroups, Traffic: traffic, Size: sizes.Of(topics[i])}
+		policy, _ := v.Image.Configs().Get(image.ConfigResource{Type: image.TopicConfig, Name: name}, "cleanup.policy")
+		deleted.IsCompacted = strings.Contains(policy, "compact")
 		f.Checked = append(f.Checked, deleted.Check()...)
 	}
 }

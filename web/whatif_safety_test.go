@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -122,7 +123,29 @@ func TestSafety(t *testing.T) {
 			plan: restart, verdict: "unknown", check: "quorum",
 			change: func(s *scenario) { s.each(func(c *sidecar) { c.server.o.AccessLevel = nil }) },
 		},
-		"unregistering a broker with replicas": {plan: `[{"kind":"unregisterBroker","broker":3}]`, verdict: "unsafe", check: "redundancy"},
+		"a restart after that of the lagging replica": {
+			plan: `[{"kind":"restartBroker","broker":3},{"kind":"restartBroker","broker":1}]`, isr: "1,2", minISR: "1", verdict: "safe",
+		},
+		"a restart after a reordering": {
+			plan: strings.TrimSuffix(reassigning("2,1,3", "0"), "]") + `,{"kind":"restartBroker","broker":1}]`, isr: "1,2", minISR: "1",
+			verdict: "unsafe", check: "redundancy",
+		},
+		"unregistering one of two replicas": {
+			plan: `[{"kind":"unregisterBroker","broker":3}]`, verdict: "unsafe", check: "redundancy", reason: "affects __consumer_offsets 1-2.",
+		},
+		"a move off an in-sync replica": {plan: reassigning("1,3", "0"), isr: "1,2", minISR: "1", verdict: "unsafe", check: "redundancy"},
+		"a move between directories": {
+			plan:    `[{"kind":"reassign","plan":{"partitions":[{"topic":"orders","partition":0,"replicas":[1,2,3],"log_dirs":["/b","any","any"]}]}}]`,
+			verdict: "unknown", check: "disks",
+		},
+		"a new topic while two brokers are down": {
+			plan: `[{"kind":"createTopic","topic":"new","partitions":1}]`, records: []string{fmt.Sprintf(fenced, 3), fmt.Sprintf(fenced, 4)},
+			verdict: "unknown", check: "availability",
+		},
+		"deleting a compacted topic": {
+			plan: `[{"kind":"deleteTopic","topic":"orders"}]`, records: []string{topicConfig("orders", "cleanup.policy", "compact")},
+			verdict: "unknown", reason: "is compacted",
+		},
 
 		"a move":             {plan: move, verdict: "safe", cost: "copies 10.0 GiB to 1 new replica, without a throttle"},
 		"a throttled move":   {plan: reassigning("1,2,4", fmt.Sprint(10<<20)), verdict: "safe", cost: "about 17 min"},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"regexp"
+	"slices"
 	"sync"
 
 	"github.com/kraftside/kraftside/brokerconfig"
@@ -143,6 +144,9 @@ func (p *Plan) Start() *image.MetadataImage { return p.images[0] }
 
 // End returns the metadata image after the plan. It contains placeholders for values that the controller would choose.
 func (p *Plan) End() *image.MetadataImage { return p.images[len(p.images)-1] }
+
+// Images yields the metadata image after each step of the plan.
+func (p *Plan) Images() iter.Seq[*image.MetadataImage] { return slices.Values(p.images[1:]) }
 
 // created returns the topics that the plan creates.
 func (p *Plan) created() (names []string) {

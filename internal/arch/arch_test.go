@@ -161,7 +161,7 @@ var layers = map[string]layer{
 	"internal/facts/throttle": {why: "finds the replication throttles that apply to a replica", imports: []string{"brokerconfig", "image"}, pure: true},
 	"internal/answer/safety": {
 		why:     "decides whether a planned change is safe",
-		imports: []string{"brokerconfig", "findings", "health", "image", "internal/facts/throttle", "lag", "web/api", "whatif"}, pure: true},
+		imports: []string{"brokerconfig", "findings", "groups", "health", "image", "internal/facts/throttle", "lag", "web/api", "whatif"}, pure: true},
 	"internal/answer/ownproblem": {
 		why:     "decides whether outdated data is kraftside's own problem",
 		imports: []string{"groups/offsetslog", "internal/answer/incident", "metadatalog", "pipeline"}},

@@ -89,14 +89,12 @@ func randomTraffic(random *rand.Rand) flatTraffic {
 	return flatTraffic{rate: rate, batch: max(1, math.Round(rate*gap)), jitter: []float64{0, 0.2, 1}[random.IntN(3)], isRandom: random.IntN(4) == 0}
 }
 
-func rateSeeds() uint64 { return sampling.Pick[uint64](200, 20) }
-
 func healthyFor(random *rand.Rand) time.Duration {
 	return time.Duration(4+random.IntN(20)) * time.Minute
 }
 
 func TestFlatTrafficHasNotGrown(t *testing.T) {
-	for seed := range rateSeeds() {
+	for seed := range sampling.Pick[uint64](200, 20) {
 		random, said := rand.New(rand.NewPCG(seed, 1)), ""
 		o := overload{flatTraffic: randomTraffic(random), healthy: healthyFor(random), traffic: 1, capacity: 0.3 + 0.6*random.Float64()}
 		o.play(t, random, func(c rootcause.Candidate) {
@@ -109,7 +107,7 @@ func TestFlatTrafficHasNotGrown(t *testing.T) {
 }
 
 func TestFlatConsumptionHasNotFallen(t *testing.T) {
-	for seed := range rateSeeds() {
+	for seed := range sampling.Pick[uint64](200, 20) {
 		random, said := rand.New(rand.NewPCG(seed, 2)), ""
 		o := overload{flatTraffic: randomTraffic(random), healthy: healthyFor(random), traffic: 1.1 + random.Float64(), capacity: 1}
 		o.play(t, random, func(c rootcause.Candidate) {

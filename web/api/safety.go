@@ -47,6 +47,8 @@ type Copying struct {
 	Measured int `json:"measured"`
 	// Bytes is the total size of the measured replicas.
 	Bytes int64 `json:"bytes"`
+	// IsThrottled is true if a throttle applies to any of them.
+	IsThrottled bool `json:"isThrottled,omitempty"`
 	// Seconds is how long the throttle needs for those bytes. New messages add to that. It is absent without a throttle.
 	Seconds float64 `json:"seconds,omitempty"`
 	// Brokers lists the sources and the destinations, sorted by ID.

@@ -48,7 +48,7 @@ func (g *gateFlags) run(ctx context.Context, out *display.Output, s *source, cha
 	if err != nil {
 		return err
 	}
-	if !g.check && g.wait == 0 {
+	if !g.check && !s.command.Flags().Changed("wait") {
 		return p.opened.print(out, w, w.Text, cli.FoundIf(w.Found()))
 	}
 	return p.opened.printChecked(out, w, w.Text, w.Checked())
@@ -109,16 +109,22 @@ type safetyWaiter struct {
 // await returns the result of the last prediction. It retries a failed query, because a sidecar restarts with its broker.
 func (s *safetyWaiter) await(ctx context.Context) (*answer.Whatif, error) {
 	deadline, said := time.Now().Add(s.limit), ""
-	var safeSince time.Time // by the clock of asOf
+	// These use the clock of asOf. The metadata of the first result may be older than the command.
+	var first, safeSince time.Time
 	for {
 		w, err := s.predict(ctx)
 		switch code := cli.ExitCode(err); {
 		case code == cli.BadUsage, code == cli.NotFound:
 			return nil, err
 		case err == nil && w.Safety.Verdict == safety.Safe:
-			safeSince = cmp.Or(safeSince, asOf(w))
-			if !s.mustSettle || asOf(w).Sub(safeSince) >= settleTime {
+			if first = cmp.Or(first, asOf(w)); w.PolledMetadata == nil || asOf(w).After(first) {
+				safeSince = cmp.Or(safeSince, asOf(w))
+			}
+			if hasSettled := !safeSince.IsZero() && asOf(w).Sub(safeSince) >= settleTime; hasSettled || !s.mustSettle {
 				return w, nil
+			}
+			if time.Since(deadline) >= remeasureInterval {
+				return nil, cli.Errorf(cli.Incomplete, "whatif: the polled metadata has not been refreshed, so the verdict may be out of date")
 			}
 		case !time.Now().Before(deadline):
 			return w, err

@@ -21,6 +21,7 @@ func TestCheckFollowsTheVerdict(t *testing.T) {
 	assert.Regexp(t, `^SAFE `, c.expect(cli.OK, grow+" --check"))
 	assert.Regexp(t, `^SAFE `, c.expect(cli.OK, grow+" --wait 1m"))
 	assert.Regexp(t, `^UNKNOWN `, c.expect(cli.Incomplete, restart+" --check"), "the voters are not known")
+	c.expect(cli.Incomplete, restart+" --wait 0s")
 	assert.Regexp(t, `^UNKNOWN `, c.expect(cli.Incomplete, "status --check --server $1"), "the lag is not measured")
 
 	c.killBroker3()

@@ -33,13 +33,14 @@ type Cluster struct {
 	IsCurrent bool
 }
 
-// Check returns results for Facts.Checked. The changes must be valid.
-func (c *Cluster) Check(changes []whatif.Change) []api.SafetyCheck {
+// Check returns results for Facts.Checked. simulated is the plan of the changes.
+func (c *Cluster) Check(simulated *whatif.Plan, changes []whatif.Change) []api.SafetyCheck {
 	if c.Health == nil {
 		return []check{unknown(data, "the cluster's health is not known, because of an internal error", "run kraftside status to see why")}
 	}
 	p := plan(changes)
-	all := slices.Concat(c.problems(p), c.voters(p), c.roll(p), c.newPartitions(p), c.redundancy(p), c.competingCopies(p))
+	all := slices.Concat(c.problems(p), c.voters(p), c.roll(p), c.newPartitions(p), lastCopies(simulated, p), c.competingCopies(p),
+		directoryMoves(c.Image, p))
 	if !c.IsCurrent {
 		all = append(all, outdated)
 	}
@@ -98,7 +99,7 @@ func (c *Cluster) problems(p plan) (all []check) {
 		}
 	}
 	if others > 0 {
-		return orSafe(all, problems, "the prediction includes the cluster's "+humanize.Count(others, "present problem")+"; see kraftside status")
+		return orSafe(all, problems, "the cluster has "+humanize.Count(others, "problem")+", which the other checks allow for")
 	}
 	return orSafe(all, problems, "the cluster has no known problem")
 }
@@ -138,72 +139,21 @@ func (c *Cluster) roll(p plan) (all []check) {
 // (StripedReplicaPlacer).
 func (c *Cluster) newPartitions(p plan) (all []check) {
 	var existing image.Partition
+	down := len(c.Health.Down)
 	for _, change := range p {
-		topic, exists := c.Image.Topics().ByName(change.Topic)
-		if change.Kind != whatif.AddPartitions || !exists || len(c.Health.Down) == 0 || !topic.Partition(0, &existing) {
-			continue
+		replicas, needed := 0, 0
+		if topic, exists := c.Image.Topics().ByName(change.Topic); exists && change.Kind == whatif.AddPartitions && topic.Partition(0, &existing) {
+			replicas = len(existing.Replicas)
+			needed, _ = c.Configs.MinISR().Needed(change.Topic, &existing)
+		} else if change.Kind == whatif.CreateTopic { // the plan has no replication factor, so assume the usual one
+			replicas = min(3, c.Image.Cluster().NumBrokers())
+			needed = min(2, replicas)
 		}
-		needed, _ := c.Configs.MinISR().Needed(change.Topic, &existing)
-		if inSync := max(1, len(existing.Replicas)-len(c.Health.Down)); inSync < needed {
+		if down > 0 && max(1, replicas-down) < needed {
 			all = append(all, unknown(availability, fmt.Sprintf("a new partition of %s may get a replica on broker %d, which is down, "+
-				"and would then reject writes with acks=all", humanize.Name(change.Topic), c.Health.Down[0]), "start that broker first"))
+				"and then reject writes with acks=all", humanize.Name(change.Topic), c.Health.Down[0]), "start that broker first"))
 		}
 	}
-	return all
-}
-
-// redundancy finds the partitions that a plan leaves without a spare replica, although no client notices that.
-func (c *Cluster) redundancy(p plan) (all []check) {
-	var stranded, single, lastInSync api.PartitionCount
-	add := func(to *api.PartitionCount, name lag.Partition) {
-		const maxListed = 50
-		if to.Count++; len(to.First) < maxListed {
-			to.First = append(to.First, api.NamedPartition{Topic: name.Topic, Partition: name.Number})
-		}
-	}
-	targets := make(map[lag.Partition][]kafka.NodeID)
-	eachReassigned(c.Image, p, func(_ *whatif.Change, name lag.Partition, now *image.Partition, target []kafka.NodeID) {
-		if targets[name] = target; len(target) == 1 && len(now.Replicas)-len(now.AddingReplicas) > 1 {
-			add(&single, name)
-		}
-	})
-	stopped := p.stopped(c.Image)
-	isStopped := func(id kafka.NodeID) bool { return slices.Contains(stopped, id) }
-	isUnregistered := func(id kafka.NodeID) bool {
-		return slices.ContainsFunc(p, func(c whatif.Change) bool { return c.Kind == whatif.UnregisterBroker && *c.Broker == id })
-	}
-	if len(stopped) > 0 {
-		for _, topic := range c.Image.Topics().Sorted() {
-			if slices.ContainsFunc(p, func(c whatif.Change) bool { return c.Kind == whatif.DeleteTopic && c.Topic == topic.Name() }) {
-				continue
-			}
-			for number, now := range topic.Partitions() {
-				name := lag.Partition{Topic: topic.Name(), Number: number}
-				replicas, isReassigned := targets[name]
-				if !isReassigned {
-					replicas = now.Replicas
-				}
-				lacksReplica := len(now.Isr) < len(now.Replicas)-len(now.AddingReplicas)
-				switch {
-				case slices.ContainsFunc(replicas, isUnregistered):
-					add(&stranded, name)
-				case !isReassigned && lacksReplica && len(now.Isr) == 2 && slices.ContainsFunc(now.Isr, isStopped):
-					add(&lastInSync, name)
-				}
-			}
-		}
-	}
-	report := func(found *api.PartitionCount, singular, plural, rest, advice string) {
-		if found.Count > 0 {
-			all = append(all, unsafe(redundancy, humanize.Plural(found.Count, singular, plural)+rest+affecting(found), advice))
-		}
-	}
-	report(&stranded, "partition keeps", "partitions keep", " a replica on an unregistered broker, and cannot be fully replicated again",
-		"first reassign the broker's partitions")
-	report(&single, "partition is", "partitions are", " left with one replica, so any restart or disk failure then causes an outage",
-		"keep at least two replicas")
-	report(&lastInSync, "partition is", "partitions are", " already under-replicated, and will have only one in-sync replica",
-		"wait until the other replicas are in sync")
 	return all
 }
 

@@ -1,6 +1,7 @@
 package safety
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -29,8 +30,8 @@ type Copy struct {
 // Copies returns the replicas that some valid changes add to the existing partitions.
 func Copies(m *image.MetadataImage, changes []whatif.Change) (all []Copy) {
 	isListed := make(map[Copy]bool)
-	eachReassigned(m, changes, func(c *whatif.Change, name lag.Partition, now *image.Partition, target []kafka.NodeID) {
-		for _, id := range target {
+	eachReassigned(m, changes, func(c *whatif.Change, name lag.Partition, now *image.Partition, target *whatif.NewReplicas) {
+		for _, id := range target.Replicas {
 			one := Copy{Partition: name, From: now.Leader, To: id}
 			isNew := !slices.Contains(now.Replicas, id) || slices.Contains(now.AddingReplicas, id)
 			if isNew && !isListed[one] {
@@ -42,7 +43,7 @@ func Copies(m *image.MetadataImage, changes []whatif.Change) (all []Copy) {
 	return all
 }
 
-func eachReassigned(m *image.MetadataImage, changes []whatif.Change, visit func(*whatif.Change, lag.Partition, *image.Partition, []kafka.NodeID)) {
+func eachReassigned(m *image.MetadataImage, changes []whatif.Change, visit func(*whatif.Change, lag.Partition, *image.Partition, *whatif.NewReplicas)) {
 	var now image.Partition
 	for i := range changes {
 		if changes[i].Kind != whatif.Reassign {
@@ -54,10 +55,23 @@ func eachReassigned(m *image.MetadataImage, changes []whatif.Change, visit func(
 		}
 		for _, p := range r.Partitions {
 			if topic, exists := m.Topics().ByName(p.Topic); exists && topic.Partition(*p.Partition, &now) {
-				visit(&changes[i], lag.Partition{Topic: p.Topic, Number: *p.Partition}, &now, p.Replicas)
+				visit(&changes[i], lag.Partition{Topic: p.Topic, Number: *p.Partition}, &now, &p)
 			}
 		}
 	}
+}
+
+// directoryMoves reports a plan that may copy a log within its broker. The metadata does not have the paths of the directories.
+func directoryMoves(m *image.MetadataImage, changes []whatif.Change) (all []check) {
+	eachReassigned(m, changes, func(_ *whatif.Change, _ lag.Partition, now *image.Partition, target *whatif.NewReplicas) {
+		for i, dir := range target.LogDirs {
+			if all == nil && dir != "any" && slices.Contains(now.Replicas, target.Replicas[i]) {
+				all = []check{unknown(disks, fmt.Sprintf("the plan may move logs between the directories of broker %d, and kraftside cannot "+
+					"tell whether they fit", target.Replicas[i]), "check their sizes and the free space with kafka-log-dirs.sh")}
+			}
+		}
+	})
+	return all
 }
 
 // NewCopying sums up the copies whose size is in sizes.
@@ -65,11 +79,10 @@ func NewCopying(copies []Copy, sizes map[lag.Partition]int64, configs brokerconf
 	out := &api.Copying{Replicas: len(copies)}
 	for _, c := range copies {
 		size, isMeasured := sizes[c.Partition]
-		seconds := func(side throttle.Side, broker kafka.NodeID) float64 {
-			rate := c.throttle
-			if rate == 0 {
-				rate = side.On(configs, c.Topic, c.Number, broker)
-			}
+		leaderRate := cmp.Or(c.throttle, throttle.Leader.On(configs, c.Topic, c.Number, c.From))
+		followerRate := cmp.Or(c.throttle, throttle.Follower.On(configs, c.Topic, c.Number, c.To))
+		out.IsThrottled = out.IsThrottled || leaderRate > 0 || followerRate > 0
+		seconds := func(rate int64) float64 {
 			if rate == 0 {
 				return 0
 			}
@@ -78,8 +91,8 @@ func NewCopying(copies []Copy, sizes map[lag.Partition]int64, configs brokerconf
 		part := &api.Copying{Brokers: []api.CopyingBroker{{Broker: c.To, IsDestination: true}}}
 		if isMeasured {
 			part.Measured, part.Bytes = 1, size
-			part.Brokers[0].ReceivedBytes, part.Brokers[0].ReceivingSeconds = size, seconds(throttle.Follower, c.To)
-			part.Brokers = append(part.Brokers, api.CopyingBroker{Broker: c.From, SendingSeconds: seconds(throttle.Leader, c.From)})
+			part.Brokers[0].ReceivedBytes, part.Brokers[0].ReceivingSeconds = size, seconds(followerRate)
+			part.Brokers = append(part.Brokers, api.CopyingBroker{Broker: c.From, SendingSeconds: seconds(leaderRate)})
 		}
 		out.Add(part)
 	}
@@ -163,9 +176,9 @@ func describeCopying(c *api.Copying) string {
 	if c.Measured < c.Replicas {
 		text = fmt.Sprintf("The reassignment copies at least %s to %s", humanize.Size(c.Bytes), replicas)
 	}
-	if c.Seconds == 0 {
+	if !c.IsThrottled {
 		return text + ", without a throttle."
 	}
-	duration := humanize.Seconds(1000 * int64(math.Ceil(c.Seconds)))
+	duration := humanize.Seconds(1000 * max(1, int64(math.Ceil(c.Seconds))))
 	return text + ". Under the throttle, that takes about " + duration + ", and longer if the partitions receive messages."
 }

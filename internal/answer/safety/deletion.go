@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
+	"github.com/kraftside/kraftside/whatif"
 )
 
 // This file says whether a topic can be deleted.
@@ -43,10 +45,10 @@ func (f *Facts) unconsumed() (all []check) {
 
 // DeletedTopic holds the measurements of a topic that a plan deletes. Traffic is nil if the server cannot measure it.
 type DeletedTopic struct {
-	Name      string
-	HasGroups bool
-	Traffic   *api.TopicTraffic
-	Size      *api.TopicSize
+	Name                   string
+	HasGroups, IsCompacted bool
+	Traffic                *api.TopicTraffic
+	Size                   *api.TopicSize
 }
 
 // ownTopics holds the state of Kafka's coordinators, and of tiered storage.
@@ -58,10 +60,11 @@ const recentWrite = 5 * 60_000
 // Check returns results for Facts.Checked, about the users of the topic that no group shows.
 func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	topic, traffic := "topic "+humanize.Name(d.Name), d.Traffic
-	isEmpty := d.Size.Bytes != nil && *d.Size.Bytes == 0
 	switch {
 	case slices.Contains(ownTopics, d.Name):
 		return []check{unsafe(messages, "Kafka keeps its own state in "+topic, "do not delete it")}
+	case d.Size.Bytes != nil && *d.Size.Bytes == 0 && (traffic == nil || traffic.LastWriteMaxAgeMs == nil): // sizes are cached
+		return []check{safe(writes, topic+" is empty")}
 	case traffic == nil || traffic.LastWriteMinAgeMs == nil:
 		text := "it is not known whether producers still write to " + topic
 		if traffic != nil && traffic.Problem != "" {
@@ -71,16 +74,34 @@ func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	case traffic.LastWriteMaxAgeMs != nil && *traffic.LastWriteMinAgeMs < recentWrite:
 		all = append(all, unsafe(writes, topic+" is still in use. Its last write was "+traffic.DescribeLastWrite(),
 			"stop its producers, and wait for "+humanize.Seconds(recentWrite)))
-	case *traffic.LastWriteMinAgeMs < recentWrite && !isEmpty:
+	case *traffic.LastWriteMinAgeMs < recentWrite:
 		all = append(all, unknown(writes, "kraftside has watched "+topic+" for only "+humanize.Seconds(*traffic.LastWriteMinAgeMs)+
 			", so it may have missed a producer", "confirm that its producers have stopped"))
 	default:
 		all = append(all, safe(writes, topic+" has received no message for at least "+humanize.Seconds(*traffic.LastWriteMinAgeMs)))
 	}
+	if d.IsCompacted {
+		all = append(all, unknown(messages, topic+" is compacted, so it may hold state that applications read again when they start",
+			"confirm with the topic's owner that it is not needed"))
+	}
 	// Flink, Spark, Kafka Connect's own topics and the changelogs of Kafka Streams need no group.
-	if !d.HasGroups && !isEmpty {
+	if !d.HasGroups {
 		all = append(all, unknown(messages, "no group has consumed "+topic+", so its messages may be needed by a consumer without a group",
 			"confirm with the topic's owner that they are not needed"))
 	}
 	return all
+}
+
+// Blocked returns a result for Facts.Checked if a deletion may hold up a group's other topics. Before a classic Java client rejoins,
+// its auto-commit retries the deleted topic until the poll interval ends.
+func Blocked(g *groups.Group, changes []whatif.Change) (_ api.SafetyCheck, isBlocked bool) {
+	isDeleted := func(topic string) bool {
+		return slices.ContainsFunc(changes, func(c whatif.Change) bool { return c.Kind == whatif.DeleteTopic && c.Topic == topic })
+	}
+	kept := slices.DeleteFunc(slices.Clone(g.SubscribedTopics), isDeleted)
+	if g.Type != groups.Classic || len(g.Members) == 0 || len(kept) == 0 || len(kept) == len(g.SubscribedTopics) {
+		return check{}, false
+	}
+	return unknown(applications, "group "+humanize.Name(g.ID)+" subscribes to a deleted topic. If it has Java clients with "+
+		"enable.auto.commit, its other topics pause for up to max.poll.interval.ms", "first remove the topic from its subscription"), true
 }

@@ -21,7 +21,8 @@ func (f *Facts) outages() (all []check) {
 			all = append(all, unsafe(quorum, text, humanize.Escape(o.Advice)))
 		case whatif.ReassignmentWaits:
 			if o.Until == nil { // otherwise a restart only delays it
-				all = append(all, unknown(disks, text, humanize.Escape(o.Advice)))
+				all = append(all, unknown(disks, "the reassignment of "+humanize.Count(o.Partitions.Count, "partition")+
+					" cannot finish, and its disk space cannot be checked, while a destination broker is down", humanize.Escape(o.Advice)))
 			}
 		case whatif.NoCoordinator, whatif.CoordinatorUnderMinISR:
 			all = append(all, unsafe(availability, text, humanize.Escape(o.Advice)))

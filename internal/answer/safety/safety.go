@@ -147,7 +147,8 @@ func AmendForFiles(s *api.Safety, changes []whatif.Change, has *api.Completeness
 	conclude(s, slices.Concat(s.Checks, gaps(changes, has)))
 }
 
-// Prefer returns the more telling of two servers' verdicts, each of which may be nil. A server that says safe has seen all that it needs.
+// Prefer returns the more telling of two servers' verdicts, each of which may be nil. A server that says safe has seen all that it needs,
+// unless the other knows of a further problem.
 func Prefer(a, b *api.Safety) *api.Safety {
 	rank := func(s *api.Safety) int {
 		switch {
@@ -155,8 +156,10 @@ func Prefer(a, b *api.Safety) *api.Safety {
 			return 0
 		case slices.ContainsFunc(s.Checks, func(c check) bool { return c == outdated }):
 			return 1
+		case s.Verdict == Unknown && slices.ContainsFunc(s.Checks, func(c check) bool { return c.Name == problems && c.Verdict != Safe }):
+			return 4
 		}
-		return 2 + slices.Index([]string{Unknown, Safe, Unsafe}, s.Verdict)
+		return map[string]int{Unknown: 2, Safe: 3, Unsafe: 5}[s.Verdict]
 	}
 	if rank(b) > rank(a) {
 		return b
@@ -164,9 +167,13 @@ func Prefer(a, b *api.Safety) *api.Safety {
 	return a
 }
 
-// OnlyStopped returns the results that come from Stopped.
-func OnlyStopped(all []api.SafetyCheck) []api.SafetyCheck {
-	return slices.DeleteFunc(slices.Clone(all), func(c check) bool { return c.Name != applications })
+// Firsthand returns the results of a sidecar that one with fresher metadata may lack: its own groups, and the problems that it has seen.
+func Firsthand(all []api.SafetyCheck) []api.SafetyCheck {
+	isCurrent := !slices.Contains(all, outdated)
+	return slices.DeleteFunc(slices.Clone(all), func(c check) bool {
+		isProblem := isCurrent && c.Name == problems && c.Verdict != Safe
+		return c.Name != applications && !isProblem
+	})
 }
 
 // withoutContradicted removes repeated results, and the safe results of the checks that have also found a problem. If data is missing,
@@ -183,7 +190,7 @@ func withoutContradicted(all []check) (kept []check) {
 }
 
 func (f *Facts) reassurance() string {
-	text := "The change causes no outage and loses no message"
+	text := "The change causes no outage, and loses no unconsumed message"
 	stops := 0
 	for _, c := range f.Changes {
 		if stopsBroker(c) {
@@ -227,7 +234,7 @@ func (f *Facts) limits() (all []string) {
 	add(p.has(whatif.DeleteTopic), "Consumers without a group, and producers that write rarely, are not visible.")
 	add(p.has(whatif.AddPartitions), "Many keys move to another partition, which can break their order. A consumer with "+
 		"auto.offset.reset=latest can skip the first messages of a new partition.")
-	add(f.Copying != nil && f.Copying.Seconds == 0, "It is not checked whether copying without a throttle slows the clients.")
+	add(f.Copying != nil && !f.Copying.IsThrottled, "It is not checked whether copying without a throttle slows the clients.")
 	add(f.PolledMetadata != nil, "A DENY ACL can hide a topic from polling.")
 	return all
 }

@@ -1,6 +1,7 @@
 package diskwatch
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -17,7 +18,7 @@ func TestRefresherReadsOnlyAnAgedReading(t *testing.T) {
 			requests++
 			return fakeBroker{w, id}
 		}}
-		available := func() int64 { return r.Disks(t.Context(), 1).Dirs[0].Available }
+		available := func() int64 { return r.Disks(context.Background(), 1).Dirs[0].Available }
 		time.Sleep(2 * time.Second)
 		before := available()
 		assert.Zero(t, requests)
@@ -26,7 +27,7 @@ func TestRefresherReadsOnlyAnAgedReading(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		assert.Equal(t, before-20*gib, available())
 		assert.Equal(t, before-20*gib, available())
-		assert.Nil(t, r.Disks(t.Context(), 7), "the watcher has never reached that broker")
+		assert.Nil(t, r.Disks(context.Background(), 7), "the watcher has never reached that broker")
 		assert.Equal(t, 1, requests)
 	})
 }

@@ -223,6 +223,7 @@ export interface Copying {
   replicas: number;
   measured: number;
   bytes: number;
+  isThrottled?: boolean;
   seconds?: number;
   brokers: Array<CopyingBroker>;
   problem?: string;

@@ -217,6 +217,9 @@ judge: ## check whatif against real Kafka on CLUSTERS=2 random clusters, startin
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 4h -v -run TestPredictions ./test/e2e -kafka $(KAFKA) -clusters $(CLUSTERS) -seed $(SEED) \
 		$(if $(PLANS),-plans $(PLANS)) $(if $(SCORES),-scores $(abspath $(SCORES)))
 
+safety: ## check whatif's verdicts against clients on real Kafka, and run the manual's rolling restart (needs root; 30 minutes; SEED; ONLY=pattern of state/plan)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 2h -v ./test/safety -seed $(SEED) $(if $(ONLY),-run '^TestVerdicts$$' -only '$(ONLY)')
+
 exporter: ## compare the series that kafka_exporter collects from brokers with those it collects from sidecars, and with kraftside's own (EXPORTER=path to kafka_exporter)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v -run TestAdminClients ./test/e2e -kafka $(KAFKA) -kafka-exporter $(if $(EXPORTER),$(abspath $(EXPORTER)),kafka_exporter)
 

@@ -48,7 +48,7 @@ func TestSuitesOfChangedPaths(t *testing.T) {
 	for paths, want := range map[string][]string{
 		"": nil,
 		"README.md\nstore/x_test.go\nrebalance/testdata/x": nil,
-		"whatif/plan.go":                       {"make judge"},
+		"whatif/plan.go":                       {"make judge", "make safety"},
 		"test/soak/soak_test.go":               {"make soak"},
 		"web/ui/src/a b.ts":                    {"make ui"},
 		"pipeline/backfill.go\ntopichash/a.go": {"make simulate", "make soak"},

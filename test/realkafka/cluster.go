@@ -153,6 +153,12 @@ func (c *Cluster) layOut() error {
 			c.brokers = append(c.brokers, n)
 		}
 	}
+	if c.config.Combined {
+		for i, n := range c.controllers {
+			c.brokers[i].combinedPort = n.port
+		}
+		c.controllers = nil
+	}
 	if c.config.ZooKeeper {
 		c.zooKeepers = []*node{{id: zooKeeperID, role: roleZooKeeper, port: ports[2*count]}}
 	}
@@ -217,7 +223,17 @@ func (c *Cluster) Admin() *kadm.Client { return kadm.NewClient(c.client) }
 func (c *Cluster) Bootstrap() []string { return addresses(c.brokers, (*node).address) }
 
 // ControllerBootstrap returns the plaintext host:port of every controller, running or not.
-func (c *Cluster) ControllerBootstrap() []string { return addresses(c.controllers, (*node).address) }
+func (c *Cluster) ControllerBootstrap() []string {
+	return addresses(c.quorum(), (*node).controllerAddress)
+}
+
+// quorum returns the servers that have the controller role.
+func (c *Cluster) quorum() []*node {
+	if c.config.Combined {
+		return c.brokers[:c.config.Controllers]
+	}
+	return c.controllers
+}
 
 func addresses(nodes []*node, address func(*node) string) []string {
 	var out []string

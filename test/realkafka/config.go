@@ -28,6 +28,9 @@ type Config struct {
 	ZooKeeper bool
 	// Controllers and Brokers are the number of servers in each role. Zero means 3.
 	Controllers, Brokers int
+	// Combined runs the controllers inside the first brokers, under the brokers' node IDs. It implies StaticQuorum, and
+	// does not support Security.
+	Combined bool
 	// Racks holds the rack of each broker, in order of node id. Nil means rack-1, rack-2 and so on; an empty string
 	// or a missing entry means no rack.
 	Racks []string
@@ -68,7 +71,7 @@ func (c Config) withDefaults() Config {
 	} else if c.Controllers == 0 {
 		c.Controllers = 3
 	}
-	c.StaticQuorum = c.StaticQuorum || c.ZooKeeper || before(c.Version, "3.9")
+	c.StaticQuorum = c.StaticQuorum || c.Combined || c.ZooKeeper || before(c.Version, "3.9")
 	if c.Brokers == 0 {
 		c.Brokers = 3
 	}
@@ -175,6 +178,10 @@ func (c *Cluster) properties(n *node) map[string]string {
 		if n.rack != "" {
 			p["broker.rack"] = n.rack
 		}
+	}
+	if n.combinedPort != 0 {
+		p["process.roles"] += "," + roleController
+		p["listeners"] += "," + controllerListener + "://" + n.controllerAddress()
 	}
 	if c.config.Security != nil {
 		maps.Copy(p, c.config.Security.properties(n))

@@ -3,6 +3,7 @@
 package realkafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,19 +38,20 @@ const (
 
 // node is the state of one server that persists across process restarts.
 type node struct {
-	id          int32
-	role        string
-	rack        string
-	mode        mode
-	dir         string
-	directoryID string // controllers only: the voter's directory ID
-	port        int
-	securedPort int // 0 without security
-	logDirs     int
-	java        *java // overrides the cluster's release if not nil
-	process     *process
-	wanted      bool  // started, and neither stopped nor killed by the test
-	logStart    int64 // log file offset at which the current process's output starts
+	id           int32
+	role         string
+	rack         string
+	mode         mode
+	dir          string
+	directoryID  string // controllers only: the voter's directory ID
+	port         int
+	securedPort  int // 0 without security
+	combinedPort int // port of the controller listener of a combined node, otherwise 0
+	logDirs      int
+	java         *java // overrides the cluster's release if not nil
+	process      *process
+	wanted       bool  // started, and neither stopped nor killed by the test
+	logStart     int64 // log file offset at which the current process's output starts
 }
 
 // process is one run of a server.
@@ -72,6 +74,10 @@ func (n *node) dataDirs() []string {
 		dirs = append(dirs, fmt.Sprintf("%s-%d", n.dataDir(), i))
 	}
 	return dirs
+}
+
+func (n *node) controllerAddress() string {
+	return fmt.Sprintf("127.0.0.1:%d", cmp.Or(n.combinedPort, n.port))
 }
 
 func (n *node) securedAddress() string { return fmt.Sprintf("127.0.0.1:%d", n.securedPort) }

@@ -64,8 +64,8 @@ func (c *Cluster) formatQuorum(n *node) []string {
 // voters returns id@host:port for each controller, followed by the result of suffix.
 func (c *Cluster) voters(suffix func(*node) string) []string {
 	var all []string
-	for _, n := range c.controllers {
-		all = append(all, fmt.Sprintf("%d@%s%s", n.id, n.address(), suffix(n)))
+	for _, n := range c.quorum() {
+		all = append(all, fmt.Sprintf("%d@%s%s", n.id, n.controllerAddress(), suffix(n)))
 	}
 	return all
 }

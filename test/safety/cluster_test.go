@@ -1,0 +1,273 @@
+//go:build e2e && linux
+
+package safety
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/kraftsidebin"
+	"github.com/kraftside/kraftside/test/launch"
+	"github.com/kraftside/kraftside/test/realkafka"
+)
+
+const (
+	megabyte       = 1 << 20
+	offsetsTopic   = "__consumer_offsets"
+	quorumFunction = "quorum leader"
+	// deliveryTimeout is the time after which a message that a consumer has not received counts as lost.
+	deliveryTimeout = time.Minute
+)
+
+// cluster is a Kafka cluster whose clients report to one monitor.
+type cluster struct {
+	*realkafka.Cluster
+	t       *testing.T
+	binary  string // the path of kraftside
+	monitor *monitor
+	client  *worker
+	admin   *kadm.Client
+}
+
+func startCluster(t *testing.T, config realkafka.Config) *cluster {
+	config.Properties = map[string]string{
+		"min.insync.replicas":          "2",
+		"default.replication.factor":   "3",
+		"auto.create.topics.enable":    "false",
+		"auto.leader.rebalance.enable": "false",
+		"offsets.topic.num.partitions": "1",
+		"log.segment.delete.delay.ms":  "100",
+		// A busy machine must not fence brokers or shrink ISRs.
+		"broker.session.timeout.ms": "9000",
+		"replica.lag.time.max.ms":   "30000",
+	}
+	c := &cluster{t: t, binary: kraftsidebin.Path(t), monitor: newMonitor()}
+	c.Cluster = realkafka.Start(t, config)
+	c.client = c.newWorker()
+	c.admin = kadm.NewClient(c.client.Client)
+	c.admin.SetTimeoutMillis(60_000)
+	c.client.repeat(quorumFunction, func() bool {
+		ctx, cancel := context.WithTimeout(c.client.ctx, 2*time.Second)
+		defer cancel()
+		leader, err := c.ActiveController(ctx)
+		return err == nil && leader >= 0
+	})
+	return c
+}
+
+func (c *cluster) ctx() context.Context { return await.Context(c.t) }
+
+func (c *cluster) must(err error) {
+	c.t.Helper()
+	require.NoError(c.t, err)
+}
+
+// startSidecar runs kraftside, and returns its address once it is ready.
+func (c *cluster) startSidecar() (address string) {
+	sidecar := launch.ForTest(c.t, launch.Sidecar(c.binary,
+		"--bootstrap-server", strings.Join(c.Bootstrap(), ","), "--metadata.controllers", strings.Join(c.ControllerBootstrap(), ","),
+		"--store.dir", c.t.TempDir(), "--http.listen", "127.0.0.1:0", "--admin.listen="))
+	await.Until(c.t, "kraftside is ready", func() (err error) {
+		time.Sleep(time.Second)
+		if address, err = sidecar.Address(); err != nil {
+			return err
+		}
+		return exec.Command(c.binary, "status", "--server", address).Run()
+	})
+	return address
+}
+
+// topic is the layout of a topic.
+type topic struct {
+	name     string
+	minISR   int
+	replicas [][]int32 // by partition
+}
+
+func (t topic) String() string { return fmt.Sprintf("%s %v min %d", t.name, t.replicas, t.minISR) }
+
+func (c *cluster) create(t topic) {
+	one := kmsg.NewCreateTopicsRequestTopic()
+	one.Topic, one.NumPartitions, one.ReplicationFactor = t.name, -1, -1
+	one.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: kmsg.StringPtr(strconv.Itoa(t.minISR))}}
+	for partition, replicas := range t.replicas {
+		assignment := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: replicas}
+		one.ReplicaAssignment = append(one.ReplicaAssignment, assignment)
+	}
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.Topics = append(request.Topics, one)
+	response, err := request.RequestWith(c.ctx(), c.client)
+	c.must(err)
+	require.NoError(c.t, kerr.ErrorForCode(response.Topics[0].ErrorCode), "create %v", t)
+}
+
+func (c *cluster) delete(topic string) {
+	_, err := c.admin.DeleteTopic(c.ctx(), topic)
+	c.must(err)
+}
+
+// describe returns a topic's partitions in order, bypassing the client's cache. It returns nil if the request fails.
+func (c *cluster) describe(topic string) []kmsg.MetadataResponseTopicPartition {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
+	response, err := request.RequestWith(ctx, c.client)
+	if err != nil || len(response.Topics) != 1 {
+		return nil
+	}
+	partitions := response.Topics[0].Partitions
+	slices.SortFunc(partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return int(a.Partition - b.Partition) })
+	return partitions
+}
+
+// partitions is like describe, but retries until the topic exists.
+func (c *cluster) partitions(topic string) (partitions []kmsg.MetadataResponseTopicPartition) {
+	await.True(c.t, topic+" exists", func() bool {
+		partitions = c.describe(topic)
+		return len(partitions) > 0
+	})
+	return partitions
+}
+
+// awaitInSync waits until every replica of a topic is in the ISR, except on the given brokers.
+func (c *cluster) awaitInSync(topic string, except ...int32) {
+	await.Until(c.t, topic+" is in sync", func() error {
+		for _, p := range c.partitions(topic) {
+			if behind := without(p.Replicas, slices.Concat(p.ISR, except)...); len(behind) > 0 {
+				time.Sleep(probeInterval)
+				return fmt.Errorf("partition %d is out of sync on %v", p.Partition, behind)
+			}
+		}
+		return nil
+	})
+}
+
+// start runs an application on a topic. It waits for a write to each partition that has enough in-sync replicas.
+func (c *cluster) start(t topic, options ...kgo.Opt) *application {
+	a := c.newApplication(t.name, options...)
+	a.consume()
+	partitions := c.partitions(t.name)
+	for _, p := range partitions {
+		a.produceTo(p.Partition)
+	}
+	for _, p := range partitions {
+		if len(p.ISR) >= min(t.minISR, len(p.Replicas)) {
+			function := writeTo(t.name, p.Partition)
+			await.True(c.t, "a "+function, func() bool { return c.monitor.has(function) })
+		}
+	}
+	require.Zero(c.t, a.missing(deliveryTimeout), "messages of %s before the plan", t.name)
+	return a
+}
+
+// watchLeaders monitors whether all partitions of a topic have a leader.
+func (c *cluster) watchLeaders(topic string) *worker {
+	w := c.newWorker()
+	isLeaderless := func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader < 0 }
+	w.repeat("leader for "+topic, func() bool {
+		partitions := c.describe(topic)
+		return len(partitions) > 0 && !slices.ContainsFunc(partitions, isLeaderless)
+	})
+	return w
+}
+
+// preload writes incompressible messages to a topic, evenly across its partitions.
+func (c *cluster) preload(t topic, bytes int) {
+	w := c.newWorker(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(128<<10),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.UnknownTopicRetries(-1))
+	defer w.stop()
+	value := make([]byte, 32<<10)
+	rand.Read(value)
+	var records []*kgo.Record
+	for i := range bytes / len(value) {
+		records = append(records, &kgo.Record{Topic: t.name, Partition: int32(i % len(t.replicas)), Value: value})
+	}
+	c.must(w.ProduceSync(c.ctx(), records...).FirstErr())
+}
+
+func (c *cluster) reassign(topic string, targets [][]int32) {
+	var request kadm.AlterPartitionAssignmentsReq
+	for partition, replicas := range targets {
+		request.Assign(topic, int32(partition), replicas)
+	}
+	response, err := c.admin.AlterPartitionAssignments(c.ctx(), request)
+	c.must(errors.Join(err, response.Error()))
+}
+
+// isAssigned reports whether a topic's partitions have exactly the given replicas.
+func (c *cluster) isAssigned(topic string, targets [][]int32) bool {
+	return slices.EqualFunc(c.describe(topic), targets, func(p kmsg.MetadataResponseTopicPartition, replicas []int32) bool {
+		return slices.Equal(p.Replicas, replicas)
+	})
+}
+
+// throttle limits the replication of a topic to its new replicas, as kafka-reassign-partitions.sh --throttle does.
+func (c *cluster) throttle(t topic, targets [][]int32, bytesPerSecond int, brokers []int32) {
+	var leaders, followers []string
+	for partition, replicas := range t.replicas {
+		for _, id := range replicas {
+			leaders = append(leaders, fmt.Sprintf("%d:%d", partition, id))
+		}
+		for _, id := range without(targets[partition], replicas...) {
+			followers = append(followers, fmt.Sprintf("%d:%d", partition, id))
+		}
+	}
+	c.checkAltered(c.admin.AlterTopicConfigs(c.ctx(), alterations(kadm.SetConfig, map[string]string{
+		"leader.replication.throttled.replicas":   strings.Join(leaders, ","),
+		"follower.replication.throttled.replicas": strings.Join(followers, ","),
+	}), t.name))
+	c.alterRates(kadm.SetConfig, bytesPerSecond, brokers)
+}
+
+func (c *cluster) removeThrottle(brokers []int32) { c.alterRates(kadm.DeleteConfig, 0, brokers) }
+
+func (c *cluster) alterRates(op kadm.IncrementalOp, bytesPerSecond int, brokers []int32) {
+	rate := strconv.Itoa(bytesPerSecond)
+	rates := alterations(op, map[string]string{"leader.replication.throttled.rate": rate, "follower.replication.throttled.rate": rate})
+	c.checkAltered(c.admin.AlterBrokerConfigs(c.ctx(), rates, brokers...))
+}
+
+func alterations(op kadm.IncrementalOp, values map[string]string) (all []kadm.AlterConfig) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		all = append(all, kadm.AlterConfig{Op: op, Name: name, Value: kadm.StringPtr(values[name])})
+	}
+	return all
+}
+
+func (c *cluster) checkAltered(responses kadm.AlterConfigsResponses, err error) {
+	c.t.Helper()
+	c.must(err)
+	for _, response := range responses {
+		require.NoError(c.t, response.Err, response.ErrMessage)
+	}
+}
+
+func (c *cluster) hasExited(broker int32) bool {
+	select {
+	case <-c.Exited(broker):
+		return true
+	default:
+		return false
+	}
+}
+
+func without(all []int32, omitted ...int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(all), func(id int32) bool { return slices.Contains(omitted, id) })
+}

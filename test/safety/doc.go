@@ -1,0 +1,17 @@
+// Package safety checks the verdicts of whatif by applying plans to real Kafka while clients run (make safety). The tests
+// need the e2e build tag, Linux and root. test/e2e/WHATIF.md describes the method and the results.
+//
+// # Harm
+//
+// Only the clients and Kafka determine whether a plan was harmful. A plan is harmful if any of these happens between its
+// start and its end:
+//
+//   - An acks=all write fails.
+//   - For more than 8 s, a partition acknowledges no write, a partition has no leader, a consumer cannot commit, or the
+//     controller quorum has no leader.
+//   - The topic's consumer never receives an acknowledged message.
+//   - A log directory fails, which stops its broker.
+//
+// A function that was already failing before the plan does not count. Neither does a reassignment that never completes, or
+// a loss of redundancy. A restarted broker stays down long enough for an outage to exceed the limit.
+package safety

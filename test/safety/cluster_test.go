@@ -211,10 +211,11 @@ func (c *cluster) reassign(topic string, targets [][]int32) {
 	c.must(errors.Join(err, response.Error()))
 }
 
-// isAssigned reports whether a topic's partitions have exactly the given replicas.
-func (c *cluster) isAssigned(topic string, targets [][]int32) bool {
+// isReassigned reports whether a topic's reassignment is complete. Matching replicas do not show that, because Kafka lists
+// a new replica as soon as it starts copying.
+func (c *cluster) isReassigned(topic string, targets [][]int32) bool {
 	return slices.EqualFunc(c.describe(topic), targets, func(p kmsg.MetadataResponseTopicPartition, replicas []int32) bool {
-		return slices.Equal(p.Replicas, replicas)
+		return slices.Equal(p.Replicas, replicas) && len(p.ISR) == len(replicas)
 	})
 }
 

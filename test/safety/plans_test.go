@@ -170,9 +170,9 @@ func (tr *trial) planReassignment(p *plan, targets [][]int32, timeout time.Durat
 	p.details += fmt.Sprint(" to ", targets)
 	p.apply = func() {
 		tr.reassign(p.topic.name, targets)
-		isOver := func() bool { return tr.isAssigned(p.topic.name, targets) || len(tr.crashed()) > 0 }
+		isOver := func() bool { return tr.isReassigned(p.topic.name, targets) || len(tr.crashed()) > 0 }
 		if !waitFor(timeout, isOver) {
-			p.details += " (did not complete)"
+			p.details += " (not in sync)"
 		}
 	}
 }

@@ -3,7 +3,6 @@ package web
 import (
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 
 	"github.com/kraftside/kraftside/image"
@@ -60,7 +59,13 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	incidents.Missing, incidents.Loading, incidents.NotCurrent = []api.Missing{}, nil, notCurrent
 	d := api.NewSubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents)
 	if id.Kind == subject.Broker {
-		d.Hosts = advertisedHosts(v.Image, id.NodeID())
+		d.Hosts = api.AdvertisedHosts(v.Image, id.NodeID())
+	}
+	switch wantsDetail := q.Get("detail") == "true"; {
+	case wantsDetail && id.Kind == subject.Broker:
+		d.DiskHistory = api.NewDiskHistory(v.Testimony.DiskHistory(id.NodeID()), now.UnixMilli())
+	case wantsDetail && id.Kind == subject.Topic:
+		d.TrafficHistory = api.NewTrafficHistory(v.Traffic.HistoryOf(id.Name, now.UnixMilli()), now.UnixMilli())
 	}
 	if t, isTopic := v.Image.Topics().ByName(id.Name); isTopic && id.Kind == subject.Topic {
 		d.Traffic = s.trafficOf(r, v, []image.Topic{t}, d.Diagnosis.Problem() == nil)[0] // a sample must not delay the report of an outage
@@ -73,21 +78,6 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 func isController(m *image.MetadataImage, id kafka.NodeID) bool {
 	_, exists := m.Cluster().Controller(id)
 	return exists
-}
-
-func advertisedHosts(m *image.MetadataImage, id kafka.NodeID) (hosts []string) {
-	var endPoints []image.EndPoint
-	if b, exists := m.Cluster().Broker(id); exists {
-		endPoints = b.EndPoints
-	} else if c, exists := m.Cluster().Controller(id); exists {
-		endPoints = c.EndPoints
-	}
-	for _, e := range endPoints {
-		if !slices.Contains(hosts, e.Host) {
-			hosts = append(hosts, e.Host)
-		}
-	}
-	return hosts
 }
 
 // parseSubject returns the subject that the parameter group, broker, topic or cluster selects, if there is one.

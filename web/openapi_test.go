@@ -228,7 +228,7 @@ func TestOpenAPIRoutes(t *testing.T) {
 var recordedRequests = map[int][]string{
 	http.StatusOK: {
 		"/", "/page.js", "/page.css", "/icon.svg", "/licences.txt", "/manual?page=README.md", "/healthz", "/metrics",
-		"/v1/openapi.json", "/v1/status?local=true", "/v1/brokers", "/v1/verify",
+		"/v1/openapi.json", "/v1/status?local=true", "/v1/brokers", "/v1/brokers?detail=true", "/v1/verify",
 		"/v1/groups", "/v1/groups?limit=1&after=AW1haWxlcg&bytes=100000&type=share,consumer&match=.",
 		"/v1/summaries", "/v1/summaries?verdict=stale&state=Stable",
 		"/v1/groups/archive", "/v1/groups/fulfilment", "/v1/groups/loyalty", "/v1/groups/reports",
@@ -243,6 +243,7 @@ var recordedRequests = map[int][]string{
 		"/v1/offset-events", "/v1/offset-events?group=payments&topic=orders&since=2026-01-01T00:00:00Z",
 		`/v1/broker-log {"group":"payments","topics":["orders"],"offsetsPartition":0,"hosts":["10.0.0.1"]}`,
 		"/v1/diagnosis", "/v1/diagnosis?broker=2", "/v1/diagnosis?topic=orders", "/v1/incidents?subjects=all",
+		"/v1/diagnosis?broker=2&detail=true", "/v1/diagnosis?topic=orders&detail=true",
 		"/v1/alert-claims", "/v1/alert-records", "/v1/testimony", "/v1/incidents", "/v1/incidents?group=payments&severity=critical&since=2026-01-01T00:00:00Z",
 		"/v1/lag?group=payments", "/v1/report", "/v1/report?group=payments&since=2026-01-01T00:00:00Z", "/v1/summaries?keywords=true",
 		"/v1/coverage", "/v1/coverage?group=payments",

@@ -140,6 +140,10 @@ func (s *Server) brokers(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	out := api.NewBrokerList(v.Image)
+	if r.URL.Query().Get("detail") == "true" {
+		now := s.o.Now().UnixMilli()
+		out.AddDetail(v.Image, v.Testimony.Snapshot(now), now)
+	}
 	out.NotCurrent = api.MetadataNotCurrent(v, s.o.Now())
 	writeJSON(w, http.StatusOK, out)
 	return nil

@@ -116,7 +116,8 @@ func routes(s *schemas) []route {
 		},
 		{
 			pattern: "GET /v1/brokers", id: "listBrokers", tag: "Cluster", response: BrokerList{},
-			summary: "List the registered brokers",
+			summary:    "List the registered brokers",
+			parameters: parameters{queryParameter("detail", openapi3.NewBoolSchema().WithDefault(false), "Include `detail`.")},
 		},
 		{
 			pattern: "GET /v1/topics", id: "listTopics", tag: "Cluster", response: TopicList[Topic]{},
@@ -202,8 +203,12 @@ func routes(s *schemas) []route {
 			pattern: "GET /v1/diagnosis", id: "getDiagnosis", tag: "Cluster", response: SubjectDiagnosis{},
 			summary:     "Explain what is wrong with a broker, a topic or the cluster",
 			description: "Without a parameter, the subject is the cluster.",
-			parameters:  parameters{brokerParameter, stringParameter("topic", "Select this topic."), clusterParameter, localParameter},
-			failures:    map[int]string{400: badParameter, 404: "`notFound`: the broker is not registered, or the topic does not exist."},
+			parameters: parameters{
+				brokerParameter, stringParameter("topic", "Select this topic."), clusterParameter,
+				queryParameter("detail", openapi3.NewBoolSchema().WithDefault(false), "Include `diskHistory` or `trafficHistory`."),
+				localParameter,
+			},
+			failures: map[int]string{400: badParameter, 404: "`notFound`: the broker is not registered, or the topic does not exist."},
 		},
 		{
 			pattern: "GET /v1/lag", id: "getLagHistory", tag: "Groups", response: LagHistory{},

@@ -109,6 +109,11 @@ type SubjectDiagnosis struct {
 	Hosts []string `json:"hosts,omitempty"`
 	// Traffic is as in [Topic]. It is absent for other subjects.
 	Traffic *TopicTraffic `json:"traffic,omitempty"`
+	// DiskHistory holds up to 6 hours of a broker's disk usage, oldest first, as far as this sidecar has learned it since its start.
+	// It is present only on request.
+	DiskHistory []DiskSpan `json:"diskHistory,omitempty"`
+	// TrafficHistory is present only on request, and only for a topic whose traffic is watched.
+	TrafficHistory *TrafficHistory `json:"trafficHistory,omitempty"`
 	// Answer is what a reader needs to know first.
 	Answer Answer `json:"answer"`
 	// Diagnosis holds the findings. For the cluster, it includes the findings about its brokers, but none that another one explains.

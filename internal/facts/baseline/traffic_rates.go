@@ -43,6 +43,8 @@ type Rates struct {
 	Shift       Shift    `cbor:"9,keyasint,omitempty"`
 	// ShiftsEnded holds when the last two shifts that lasted ended, newest first.
 	ShiftsEnded [2]int64 `cbor:"10,keyasint"`
+	// Recent is a ring with the level of each minute up to the end of Pending. It is not stored, and is nil until a window has ended.
+	Recent *[recentMinutes]level `cbor:"-"`
 }
 
 // Window is the traffic from Start to End. Rate is in messages per second, and Spread counts the partitions that were written.
@@ -131,6 +133,7 @@ func (r *Rates) add(previous int64, reading Reading, filledSince int64) {
 	}
 	r.follow(w)
 	r.learn(r.Pending)
+	r.remember(w)
 	r.Pending, r.Start, r.Messages, r.LeastSpread = w, reading.At, 0, 0
 }
 

@@ -75,6 +75,8 @@ type Registry struct {
 	mu    sync.Mutex
 	own   map[kafka.NodeID]Node
 	peers map[kafka.NodeID]peerReport
+	// diskHistory holds each broker's samples, oldest first. It is not exchanged with peers.
+	diskHistory map[kafka.NodeID][]DiskSample
 }
 
 // peerReport is a Report with the local time at which it was made.
@@ -85,7 +87,10 @@ type peerReport struct {
 
 // NewRegistry returns an empty Registry for the sidecar of a broker, or for a standalone process if witness is kafka.NoNode.
 func NewRegistry(witness kafka.NodeID) *Registry {
-	return &Registry{witness: witness, own: make(map[kafka.NodeID]Node), peers: make(map[kafka.NodeID]peerReport)}
+	return &Registry{
+		witness: witness, own: make(map[kafka.NodeID]Node), peers: make(map[kafka.NodeID]peerReport),
+		diskHistory: make(map[kafka.NodeID][]DiskSample),
+	}
 }
 
 // Update changes this process's readings of a node. change must not block.
@@ -97,6 +102,7 @@ func (r *Registry) Update(id kafka.NodeID, change func(*Node)) {
 	n.Witness = r.witness
 	change(&n)
 	r.own[id] = n
+	r.noteDisks(&n)
 }
 
 // Retain drops the readings of the nodes that no longer exist, and the reports of their sidecars.
@@ -105,6 +111,7 @@ func (r *Registry) Retain(exists func(kafka.NodeID) bool) {
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.own, func(id kafka.NodeID, _ Node) bool { return id != r.witness && !exists(id) })
 	maps.DeleteFunc(r.peers, func(id kafka.NodeID, _ peerReport) bool { return !exists(id) })
+	maps.DeleteFunc(r.diskHistory, func(id kafka.NodeID, _ []DiskSample) bool { return !exists(id) })
 }
 
 // Learn keeps the peers' reports that are newer than those that it has. It takes ownership of them.
@@ -119,6 +126,7 @@ func (r *Registry) Learn(reports []Report, now int64) {
 		}
 		for i := range report.Nodes {
 			report.Nodes[i].Witness = report.Witness
+			r.noteDisks(&report.Nodes[i])
 		}
 		r.peers[report.Witness] = peerReport{at, report.Nodes}
 	}

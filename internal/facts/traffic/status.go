@@ -74,6 +74,24 @@ func (r *Registry) Of(name string) Status {
 	return Status{Topic: name, Rate: -1, problem: NotRead}
 }
 
+// History holds a topic's past write rates.
+type History struct{ Minutes, Hours, Usual []baseline.RateRange }
+
+// HistoryOf returns the history of a topic, or nil if the topic is not watched.
+func (r *Registry) HistoryOf(name string, now int64) *History {
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	t := r.topics[name]
+	if t == nil {
+		return nil
+	}
+	b := &t.Baseline
+	return &History{b.Rates.Minutes(), b.HourlyRanges(), b.Rates.UsualLows(now)}
+}
+
 // Notable returns the topics that a rule may report, in no order. The result must not be modified.
 func (r *Registry) Notable() []Status {
 	if r == nil {

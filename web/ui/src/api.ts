@@ -90,6 +90,17 @@ export interface Broker {
   broker: number;
   rack: string | null;
   fenced: boolean;
+  detail?: BrokerDetail;
+}
+
+export interface BrokerDetail {
+  hosts: Array<string>;
+  replicas: number;
+  outOfSync: number;
+  leaders: number;
+  preferredLeaders: number;
+  disks: Array<Disk>;
+  disksReadAt: string | null;
 }
 
 export interface BrokerDown {
@@ -290,6 +301,20 @@ export interface Differential {
   suspects?: Array<string>;
   sharedId?: string;
   candidates?: Array<Candidate>;
+}
+
+export interface Disk {
+  dir: string;
+  totalBytes: number;
+  availableBytes: number;
+  fault?: string;
+  fullAt?: string;
+}
+
+export interface DiskSpan {
+  from: string;
+  until: string;
+  usedPercent: number;
 }
 
 export interface DurabilityLoss {
@@ -1085,6 +1110,13 @@ export interface Quorum {
   restartUnknown?: Array<number>;
 }
 
+export interface RateRange {
+  from: string;
+  until: string;
+  low: number;
+  high: number;
+}
+
 export interface RateSpan {
   from: string;
   until: string;
@@ -1311,6 +1343,8 @@ export interface SubjectDiagnosis {
   subject: Subject;
   hosts?: Array<string>;
   traffic?: TopicTraffic;
+  diskHistory?: Array<DiskSpan>;
+  trafficHistory?: TrafficHistory;
   answer: Answer;
   diagnosis: Diagnosis;
   incidents: Array<Incident>;
@@ -1445,6 +1479,13 @@ export interface TopicTraffic {
   lastWriteMinAgeMs: number | null;
   lastWriteMaxAgeMs: number | null;
   problem?: string;
+}
+
+export interface TrafficHistory {
+  minutes: Array<RateRange>;
+  hours: Array<RateRange>;
+  usual: Array<RateRange>;
+  usualNow?: number;
 }
 
 export interface Trigger {

@@ -63,7 +63,7 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	}
 	switch wantsDetail := q.Get("detail") == "true"; {
 	case wantsDetail && id.Kind == subject.Broker:
-		d.DiskHistory = api.NewDiskHistory(v.Testimony.DiskHistory(id.NodeID()), now.UnixMilli())
+		d.DiskHistory = api.NewDiskHistory(v.Testimony.DiskHistory(id.NodeID()))
 	case wantsDetail && id.Kind == subject.Topic:
 		d.TrafficHistory = api.NewTrafficHistory(v.Traffic.HistoryOf(id.Name, now.UnixMilli()), now.UnixMilli())
 	}

@@ -76,6 +76,7 @@ func TestApplication(t *testing.T) {
 	recording := serving(t, program, "demo", "--http.listen", "127.0.0.1:0", "--admin.listen=")
 	withToken := servingAt(t, regexp.MustCompile(`http://\S+token=\w+`), program, "ui", "--server", recording, "--port", "0", "--no-browser")
 	t.Setenv("TOKEN_URL", withToken)
+	t.Setenv("DEMO_URL", recording)
 	faults, err := os.ReadFile("../../cmd/internal/command/testdata/pods.zip") // its consumers join before they crash
 	require.NoError(t, err)
 	t.Setenv("FAULTS_URL", recorded.Serve(t, faults))
@@ -88,6 +89,7 @@ func BenchmarkPage(b *testing.B) {
 	play(b, "answer-picture", serving(b, kraftsidebin.SidecarPath(b), "demo", "--http.listen", "127.0.0.1:0", "--admin.listen="), nil)
 	b.Setenv("SCREENSHOT", "1")
 	playCluster(b)
+	playSubjects(b)
 	play(b, "frames", large.serve(b), nil)
 }
 

@@ -18,12 +18,14 @@ type DiskSpan struct {
 	UsedPercent float64 `json:"usedPercent"`
 }
 
-// NewDiskHistory converts a broker's samples to their API form. now is in Unix milliseconds.
-func NewDiskHistory(samples []testimony.DiskSample, now int64) (all []DiskSpan) {
-	for _, s := range samples {
-		if from := int64(s.Step) * testimony.DiskStep; from < now {
-			all = append(all, DiskSpan{Time(from), Time(min(from+testimony.DiskStep, now)), math.Round(1000*float64(s.Used)) / 10})
+// NewDiskHistory converts a broker's samples to their API form. A span before a gap ends with its last reading.
+func NewDiskHistory(samples []testimony.DiskSample) (all []DiskSpan) {
+	for i, s := range samples {
+		from, until := s.Step()*testimony.DiskStep, int64(s.Second+1)*1000
+		if i+1 < len(samples) && samples[i+1].Step() == s.Step()+1 {
+			until = from + testimony.DiskStep
 		}
+		all = append(all, DiskSpan{Time(from), Time(until), math.Round(1000*float64(s.Used)) / 10})
 	}
 	return all
 }

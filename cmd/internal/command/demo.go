@@ -197,6 +197,9 @@ func serveDemo(ctx context.Context, player *demo.Player, pods *recording.Snapsho
 	if err != nil {
 		return nil, demoFailed(err)
 	}
+	if pods != nil && hasKubernetes {
+		handler = withRecordedPods(handler, l.own.Addr().String())
+	}
 	endpoint, err := admin.New(recording.Of(player).AdminOptions())
 	if err != nil {
 		return nil, demoFailed(err)

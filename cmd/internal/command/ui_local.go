@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/answer"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -98,6 +99,12 @@ func (l *localRoutes) explain(w http.ResponseWriter, r *http.Request) {
 	} else {
 		line = append(append(line, "--pods"), l.podsFlags...)
 	}
+	l.run(w, r, line)
+}
+
+// run responds with the answer of an explain command for the request's group. Only one command runs at a time.
+func (l *localRoutes) run(w http.ResponseWriter, r *http.Request, line []string) {
+	q := r.URL.Query()
 	select {
 	case l.running <- struct{}{}:
 		defer func() { <-l.running }()
@@ -118,4 +125,16 @@ func (l *localRoutes) explain(w http.ResponseWriter, r *http.Request) {
 	} else if err != nil {
 		refuse(w, http.StatusBadGateway, "unreachable", err.Error())
 	}
+}
+
+// withRecordedPods lets the demo's web UI run explain --pods. server is the demo's own address, so the command reads the recorded pods
+// instead of the user's kubeconfig, and the route needs no token.
+func withRecordedPods(page http.Handler, server string) http.Handler {
+	l := newLocalRoutes(nil, nil, nil, time.Now)
+	mux := http.NewServeMux()
+	mux.Handle("/", page)
+	mux.Handle("GET /-/recorded-pods", web.ForThisHost(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		l.run(w, r, []string{"explain", "--output=json", "--pods", "--server=" + server})
+	})))
+	return mux
 }

@@ -1,6 +1,7 @@
 package testimony
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -15,18 +16,21 @@ const (
 
 // DiskSample is the peak usage of a broker's fullest log directory in one step.
 type DiskSample struct {
-	// Step is the number of the step since 1970.
-	Step int32
+	// Second is the time of the step's last reading, in Unix seconds.
+	Second uint32
 	// Used is a fraction of the file system.
 	Used float32
 }
+
+// Step returns the number of the sample's step since 1970.
+func (s DiskSample) Step() int64 { return int64(s.Second) * 1000 / DiskStep }
 
 // noteDisks adds a reading to its broker's history. Reports repeat and overtake each other, so a reading may be an old one.
 func (r *Registry) noteDisks(n *Node) {
 	if n.Disks == nil {
 		return
 	}
-	sample := DiskSample{Step: int32(n.Disks.At / DiskStep), Used: -1}
+	sample := DiskSample{Second: uint32(n.Disks.At / 1000), Used: -1}
 	for _, d := range n.Disks.Dirs {
 		if d.Total > 0 && d.Fault == "" { // a faulty directory may still have its last size
 			sample.Used = max(sample.Used, 1-float32(d.Available)/float32(d.Total))
@@ -36,9 +40,9 @@ func (r *Registry) noteDisks(n *Node) {
 		return
 	}
 	all := r.diskHistory[n.ID]
-	i, exists := slices.BinarySearchFunc(all, sample.Step, func(s DiskSample, step int32) int { return int(s.Step) - int(step) })
+	i, exists := slices.BinarySearchFunc(all, sample.Step(), func(s DiskSample, step int64) int { return cmp.Compare(s.Step(), step) })
 	if exists {
-		all[i].Used = max(all[i].Used, sample.Used)
+		all[i] = DiskSample{max(all[i].Second, sample.Second), max(all[i].Used, sample.Used)}
 		return
 	}
 	all = slices.Insert(all, i, sample)

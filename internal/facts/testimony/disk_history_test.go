@@ -18,19 +18,19 @@ func TestDiskHistory(t *testing.T) {
 	read(reading(DiskStep+5000, quarter))
 	read(reading(2*DiskStep, Disk{Total: 100, Fault: DiskHung}))
 	read(reading(4*DiskStep, quarter))
-	require.Equal(t, []DiskSample{{1, 0.5}, {4, 0.25}}, r.DiskHistory(1), "the peak of the fullest directory, with gaps")
+	require.Equal(t, []DiskSample{{65, 0.5}, {240, 0.25}}, r.DiskHistory(1), "the peak of the fullest directory, with gaps")
 
 	// A peer keeps reporting the last reading of a broker that is down.
 	for now := int64(DiskStep); now < 4*DiskStep; now += DiskStep {
 		r.Learn([]Report{{Witness: 2, Nodes: []Node{{ID: 2, Disks: reading(DiskStep, half)}}}}, now)
 	}
-	require.Equal(t, []DiskSample{{1, 0.5}}, r.DiskHistory(2))
+	require.Equal(t, []DiskSample{{60, 0.5}}, r.DiskHistory(2))
 
 	for step := range int64(2 * diskSteps) {
 		read(reading(step*DiskStep, half))
 	}
 	require.Len(t, r.DiskHistory(1), diskSteps)
-	require.EqualValues(t, diskSteps, r.DiskHistory(1)[0].Step)
+	require.EqualValues(t, diskSteps, r.DiskHistory(1)[0].Step())
 
 	r.Retain(func(id kafka.NodeID) bool { return id == 1 })
 	require.Empty(t, r.DiskHistory(2))

@@ -3,8 +3,9 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type * as api from "./api";
 import { manualHref } from "./manual";
-import { Badge, GroupLink, severityTone, type Tone } from "./parts";
-import { count, shown } from "./words";
+import { Badge, severityTone, type Tone } from "./parts";
+import { Victims } from "./victims";
+import { shown } from "./words";
 
 export const stateTone = (state: string): Tone => (state === "ok" ? "good" : severityTone(state));
 
@@ -33,11 +34,13 @@ interface Props {
   next?: string;
   /** Overrides the color of the state. */
   tone?: Tone;
+  /** Distinguishes several answers on one page. */
+  label?: string;
   children?: ComponentChildren;
 }
 
-export const AnswerPanel = ({ answer: a, figures = [], affected, next, tone, children }: Props) => (
-  <section class={`answer ${tone ?? stateTone(a.state)}`} aria-label="Answer">
+export const AnswerPanel = ({ answer: a, figures = [], affected, next, tone, label = "Answer", children }: Props) => (
+  <section class={`answer ${tone ?? stateTone(a.state)}`} aria-label={label}>
     <div class="headline">
       <p class="sentence">{shown(a.what)}</p>
       {figures.length > 0 && (
@@ -66,12 +69,13 @@ export function Reasons({ answer: a, affected, next = "Next" }: Pick<Props, "ans
   const quotes = (...all: (string | undefined)[]) => all.flatMap((line) => (line ? <blockquote key={line}>{shown(line)}</blockquote> : []));
   const r = a.rebalance;
   const rows: [string, ComponentChildren[]][] = [
-    ["Impact", [...lines(a.effects), ...(affected?.groups.length ? [<Affected key="affected" {...affected} />] : [])]],
+    ["Impact", lines(a.effects)],
     ["Where", lines(a.where)],
     ["Why", [...lines(a.why), ...quotes(a.exception, ...(a.log ? [] : (a.quote ?? [])))]],
     ["Log", a.log ? [...lines(a.log), ...quotes(...(a.quote ?? []))] : []],
     ["Stack", lines(a.stack)],
     [next, [...lines(a.next), ...(a.command ? [<Command key="command" text={a.command} />] : [])]],
+    ["Affected", affected?.groups.length ? [<Victims key="victims" {...affected} />] : []],
     ["Owner", lines(a.owners?.join("; "))],
     ["Also", lines(...(a.also ?? []))],
     ["Pods", lines(a.pods)],
@@ -90,17 +94,6 @@ export function Reasons({ answer: a, affected, next = "Next" }: Pick<Props, "ans
     </dl>
   ) : null;
 }
-
-const maxAffected = 8;
-
-const Affected = ({ groups, more }: api.AffectedGroups) => (
-  <p>
-    It affects {more && "at least "}
-    {count(groups.length, "group")}
-    {groups.length > maxAffected ? ", including " : ": "}
-    {groups.slice(0, maxAffected).map((id, i) => [i > 0 && ", ", <GroupLink key={id} id={id} />])}.
-  </p>
-);
 
 /** Shows a command with a button that copies it. Browsers have no clipboard without HTTPS or localhost, so it then selects the text. */
 export function Command({ text }: { text: string }) {

@@ -32,4 +32,11 @@ const explain = (params: Params, body?: Blob) =>
   post<api.Answer>(`explain${query({ ...params, target, utcOffset: utcOffset() })}`, localToken.peek(), body);
 
 export const explainWithPods = (group: string) => explain({ group });
+
+/** The demo serves the answer with its recorded pods. Any other server has none. */
+export async function explainWithRecordedPods(group: string): Promise<api.Answer | undefined> {
+  const response = await fetch(`-/recorded-pods${query({ group, utcOffset: utcOffset() })}`);
+  return response.ok ? response.json() : undefined;
+}
+
 export const explainWithLog = (group: string, log: Blob) => explain({ group, log: 1 }, log);

@@ -9,6 +9,7 @@ import { Manual } from "./manual";
 import { Badge, NotCurrent, Title } from "./parts";
 import { dark, utc } from "./preferences";
 import { ask, needsToken, token } from "./server";
+import { Broker } from "./views/broker";
 import { Cluster } from "./views/cluster";
 import { Clusters, Switcher } from "./views/clusters";
 import { Group } from "./views/group";
@@ -30,7 +31,7 @@ const tabs: Record<string, Record<string, FunctionComponent<{ status: Answer<api
   Incidents: { incidents: Incidents, incident: Incident },
   Topics: { topics: Topics, topic: Topic },
   "What if": { whatif: Whatif },
-  Cluster: { cluster: Cluster },
+  Cluster: { cluster: Cluster, broker: Broker },
   Sidecars: { sidecars: Sidecars },
   Manual: { manual: Manual },
 };

@@ -25,6 +25,7 @@ export const Labels = ({ of }: { of: { labels?: Record<string, string> } }) => (
   </>
 );
 export const GroupLink = ({ id }: { id: string }) => <a href={href("group", { id })}>{named(id)}</a>;
+export const BrokerLink = ({ id }: { id: number }) => <a href={href("broker", { id })}>broker {id}</a>;
 export const TopicLink = ({ name }: { name: string }) => <a href={href("topic", { name })}>{named(name)}</a>;
 export const Lines = ({ of }: { of: string[] }) => (
   <>
@@ -85,6 +86,8 @@ export function NotCurrent({ notCurrent = [] }: Partial<Completeness>) {
     : notCurrent.some((n) => n.state === "unknown")
       ? "Not all groups are known yet."
       : `Not current: this is the last known state${since ? `, from ${dated(since)}` : ""}.`;
+  // A sidecar's later reasons are usually the effects of its first.
+  const isOwnProblem = [...Map.groupBy(notCurrent, (n) => n.broker).values()].every(([first]) => first?.ownProblem);
   const reasons = new Set(notCurrent.map((n) => `${n.what}; ${n.do}`));
   return (
     <div class="notice bad" role="alert">
@@ -92,6 +95,11 @@ export function NotCurrent({ notCurrent = [] }: Partial<Completeness>) {
         <strong>{headline}</strong> <a href={href("sidecars")}>View sidecar status</a>
       </p>
       <Lines of={[...reasons].slice(0, 2)} />
+      {isOwnProblem && (
+        <p>
+          <strong>This is kraftside's own problem, not a sign of a Kafka outage.</strong>
+        </p>
+      )}
     </div>
   );
 }

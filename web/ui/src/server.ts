@@ -45,6 +45,7 @@ export async function askAll<T extends api.Groups | api.Whatif>(path: string, pa
   while (all.next) {
     const page = await ask<T>(path, { ...params, limit: 1000, after: all.next }, body);
     all = {
+      ...all, // only the first page has a verdict
       ...(page.missing.length > all.missing.length ? page : all),
       groups: [...all.groups, ...page.groups],
       next: page.next,
@@ -68,3 +69,9 @@ export const literal = (text: string) => text.replace(/[\\.+*?()|[\]{}^$]/g, "\\
 
 /** Returns a case-insensitive regular expression that matches the text literally. */
 export const containing = (text?: string) => (text ? `(?i)${literal(text)}` : undefined);
+
+/** Returns a regular expression that matches only the given names. It omits very long names, which would not fit into a URL. */
+export function exactly(names: string[]): string {
+  const short = names.filter((name) => name.length <= 100);
+  return short.length ? `^(${short.map(literal).join("|")})$` : "$.";
+}

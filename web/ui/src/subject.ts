@@ -20,6 +20,7 @@ export const subjectName = ({ group = "", subject: s }: About) => (s ? [s.kind, 
 
 export function subjectHref({ group, subject: s }: About): string {
   if (!s) return href("group", { id: group });
+  if (s.kind === "broker") return href("broker", { id: s.name });
   return s.kind === "topic" ? href("topic", { name: s.name }) : href("cluster");
 }
 
@@ -27,5 +28,5 @@ export function subjectHref({ group, subject: s }: About): string {
 export const subjectParams = ({ group, subject: s }: About): Params => (s ? { [s.kind]: s.name ?? "true" } : { group });
 
 /** The request fails with a sidecar of release 0.5.0 or earlier. */
-export const diagnose = (subject: api.Subject) =>
-  ask<api.SubjectDiagnosis>("diagnosis", { ...subjectParams({ subject }), utcOffset: utcOffset() });
+export const diagnose = (subject: api.Subject, detail?: "true") =>
+  ask<api.SubjectDiagnosis>("diagnosis", { ...subjectParams({ subject }), detail, utcOffset: utcOffset() });

@@ -21,6 +21,14 @@ export function span(ms: number): string {
   return ms < day ? units(hour, "h", minute, "min") : units(day, "d", hour, "h");
 }
 
+/** Formats a number of bytes as the command line does. */
+export function size(bytes: number): string {
+  const unit = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), 4);
+  return `${(bytes / 1024 ** unit).toFixed(unit && 1)} ${["B", "KiB", "MiB", "GiB", "TiB"][unit]}`;
+}
+
+export const rate = (perSecond: number) => (perSecond < 10 ? String(Number(perSecond.toPrecision(2))) : number(Math.round(perSecond)));
+
 /** Formats a time in the selected time zone: 2026-11-29 22:47:24.139. */
 export function stamp(at: number | string): string {
   const time = new Date(at);

@@ -1,5 +1,5 @@
 import { test } from "@playwright/test";
-import { accessible, expect, link, says } from "./common";
+import { accessible, answer, expect, link, says } from "./common";
 
 const group = "#/group?id=billing";
 
@@ -62,4 +62,22 @@ test("deleting the topic of a stopped group destroys its messages", async ({ pag
   await page.goto('#/whatif?plan=[{"kind":"deleteTopic","topic":"invoices"}]');
   await says(page, /Deleting topic invoices destroys unconsumed messages.*billing: 178 messages/);
   await accessible(page);
+});
+
+test("the demo names the crash loop and the deleted ACL without a token", async ({ page }) => {
+  const crashLoop = /crash loop since the rollout of revision 2.*KeyError: 'DATABASE_URL'/;
+  await page.goto(process.env.DEMO_URL ?? "");
+  await says(page, crashLoop);
+  await link(page, "billing").click();
+  await expect(answer(page)).toContainText(crashLoop);
+  await expect(page.getByRole("table", { name: "Attempts" }).locator("tbody tr")).toHaveText([/10.244.0.5.*5 min 24 s/, /10.244.0.7/]);
+  await expect(page.locator(".cause-label")).toHaveCount(0); // the ACL was deleted a minute before billing stopped
+  await accessible(page);
+  await link(page, "Incidents").click();
+  await link(page, "no consumers").click();
+  await expect(answer(page)).toContainText(crashLoop);
+
+  await link(page, "Overview").click();
+  await link(page, /^deleted ACL: allow User:mailer READ on topic signups/).click();
+  await says(page, /mailer incident.*ACL that allowed User:mailer READ/);
 });

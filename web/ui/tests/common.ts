@@ -1,5 +1,5 @@
 import AxeBuilder from "@axe-core/playwright";
-import { test as base, expect, type Page } from "@playwright/test";
+import { test as base, expect, type Locator, type Page } from "@playwright/test";
 
 export { expect };
 
@@ -19,6 +19,22 @@ export const next = () => fetch(process.env.NEXT_URL ?? "");
 export const link = (page: Page, name: string | RegExp) => page.getByRole("link", { name, exact: true }).first();
 export const card = (page: Page, name: string) => page.locator(".card", { has: page.getByRole("heading", { name }) });
 export const says = (page: Page, text: string | RegExp) => expect(page.locator("main")).toContainText(text);
+
+export const answer = (page: Page) => page.getByRole("region", { name: "Answer" });
+export const verdict = (page: Page) => page.getByRole("region", { name: "Verdict" });
+
+/** Both themes at both widths. */
+export const looks = [
+  ["light", 1280],
+  ["dark", 1280],
+  ["light", 390],
+  ["dark", 390],
+] as const;
+
+/** Moves the mouse to a fraction of an element's width. */
+export async function pointAt(element: Locator, part: number) {
+  await element.hover({ position: { x: part * ((await element.boundingBox())?.width ?? 0), y: 5 } });
+}
 
 export const unfold = (page: Page, name: string | RegExp) => page.locator("summary", { hasText: name }).click();
 
@@ -40,6 +56,7 @@ export const views = {
   topic: ["#/topic?name=orders", "not registered"],
   whatif: ['#/whatif?plan=[{"kind":"addPartitions","topic":"orders","partitions":6}]', "4 will rebalance"],
   cluster: ["#/cluster", "Safe to restart?"],
+  broker: ["#/broker?id=2", "Can I restart broker 2?"],
   sidecars: ["#/sidecars", "whole cluster"],
   manual: ["#/manual?name=findings.md", "crashLoop"],
 } as const;

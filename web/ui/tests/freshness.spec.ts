@@ -41,8 +41,8 @@ test("no view makes claims without current data", async ({ page }) => {
       "group?id=billing": "Stable (last known)",
       topics: "orders",
       "topic?name=absent": "cannot determine whether",
-      [whatif]: "Of 1 known group",
-      cluster: "up (last known)not known",
+      [whatif]: "Cost: of 1 known group",
+      cluster: "broker 2up (last known)–nonenot known 0 0unknown",
       sidecars: "not known to be current",
     },
   );

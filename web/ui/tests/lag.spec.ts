@@ -1,5 +1,5 @@
 import type { Locator } from "@playwright/test";
-import { accessible, card, expect, link, says, test, unfold } from "./common";
+import { accessible, card, expect, link, pointAt, says, test, unfold } from "./common";
 
 const group = "#/group?id=billing";
 
@@ -31,7 +31,10 @@ test("nothing is drawn where lag is not known", async ({ page }) => {
   await expect(plot.locator(".gap")).toHaveCount(3);
   await expect(plot.locator(".value")).toHaveAttribute("d", /^(M[^M]+){3}$/);
   const gaps = await Promise.all((await plot.locator(".gap").all()).map(boxOf));
-  for (const step of await Promise.all((await plot.locator("rect").all()).map(boxOf))) {
+  const { left } = await boxOf(plot);
+  for (const line of ((await plot.locator(".value").getAttribute("d")) ?? "").split("M").slice(1)) {
+    const step = { left: left + Number.parseFloat(line), right: left + Number(line.split("H").at(-1)) };
+    expect(step.right).toBeGreaterThan(step.left);
     expect(gaps.filter((gap) => gap.left + 1 < step.right && step.left + 1 < gap.right)).toEqual([]);
   }
   await page.goto(`${group}&from=1000&to=2000`);
@@ -43,10 +46,20 @@ test("rebalances and the rewind are marked, and the rewind is part of the cost",
   const plot = page.getByRole("img", { name: /^Lag over time/ });
   await expect(plot.locator(".rebalance")).toHaveCount(2);
   await expect(plot.locator(".event")).toHaveAttribute("d", /^M[^M]+$/);
-  await plot.locator("rect").last().hover();
-  await expect(page.getByRole("tooltip")).toContainText(/Peak from .*1,\d{3} messages, [23] min/);
   await link(page, /^billing at .*rewound by at least 20000/).click();
   await expect(card(page, "Cost")).toContainText("at least 20000 messages had to be read again");
+});
+
+test("all charts share the crosshair", async ({ page }) => {
+  await page.goto(group);
+  const plot = page.getByRole("img", { name: /^Lag over time/ });
+  await pointAt(plot, 0.95);
+  await expect(page.locator(".readout")).toHaveText([/^produced [\d.]+\sconsumed [\d.]+$/, /^1,\d{3}$/, /^[23] min/]);
+  const [chart, heat] = await Promise.all((await page.locator(".crosshair i").all()).map(boxOf));
+  expect(heat?.left).toBeCloseTo(chart?.left ?? 0, -0.5);
+  await expect(plot.locator("svg > text")).toHaveText(["0", "15,000", "30,000"]);
+  await page.mouse.move(0, 0);
+  await expect(page.locator(".crosshair i, .readout")).toHaveCount(0);
 });
 
 test("lag by member and by partition", async ({ page }) => {

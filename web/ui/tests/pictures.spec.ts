@@ -2,11 +2,10 @@
 import { link, says, test, views } from "./common";
 
 test("the pictures of the manual", async ({ page }) => {
-  for (const name of ["timeline", "rebalance", "groups", "topic", "whatif", "sidecars"] as const) {
+  for (const name of ["timeline", "rebalance", "groups", "whatif", "sidecars"] as const) {
     await page.setViewportSize({ width: 1200, height: name === "timeline" ? 960 : 420 });
     await page.goto(views[name][0]);
     await says(page, views[name][1]);
-    if (name === "topic") await page.getByRole("button", { name: "Dark" }).click();
     await page.screenshot({ path: `../../docs/images/${name}.png`, fullPage: name !== "timeline" });
   }
 });

@@ -5,12 +5,14 @@ import type * as api from "../api";
 import { lacks } from "../parts";
 import { utc } from "../preferences";
 import { stamp } from "../words";
+import { Crosshair, CursorTime, tracking } from "./crosshair";
 import { listen, type Move } from "./gestures";
-import { LagPlots } from "./lag";
+import { CauseLane, causesIn } from "./incident-causes";
 import { ChangeLane, Lane, laneHeight, type Scale } from "./lanes";
 import { barsOf, type Change, lanesOf, type Mark, marksOf } from "./marks";
 import type { Period } from "./period";
-import { OutageLane, outagesHeight } from "./spans";
+import { type Plot, PlotLane } from "./plot";
+import { IncidentLane, OutageLane } from "./spans";
 import { pointed } from "./tip";
 
 /** The number of extra lanes rendered beyond each edge, so that Tab can reach the next lane. */
@@ -22,9 +24,13 @@ export interface Content {
   timeline: api.Timeline;
   changes: Change[];
   chosen: Change[];
-  /** The lag history of the only group in the timeline. */
-  lag?: api.LagHistory;
+  plots: Plot[];
+  /** The incidents of the broker or the topic that the view is about, if any. */
+  ofSubject?: api.Incident[];
 }
+
+/** The height of the lanes for outages, incidents and causes, in pixels. It must match the style sheet. */
+const thinLaneHeight = 28;
 
 export function Chart(p: Content & { period: Period; move: Move }) {
   const lanes = useMemo(() => lanesOf(p.timeline), [p.timeline]);
@@ -33,12 +39,15 @@ export function Chart(p: Content & { period: Period; move: Move }) {
   const [first, end] = [Math.max(0, Math.floor(top / laneHeight) - spare), Math.ceil((top + height) / laneHeight) + spare];
   const chosen = pointed.value?.changes ?? p.chosen;
   const lit = useMemo(() => new Set(chosen.flatMap((c) => c.setOff.map((s) => s.rebalance.id))), [chosen]);
-  const flags = marksOf(p.changes, p.period, width);
-  const outages = outagesHeight(p.timeline);
+  const [flags, causes] = [marksOf(p.changes, p.period, width), causesIn(p.changes, scale)];
+  const thinLanes = [p.timeline.outages, p.ofSubject, causes].filter((items) => items?.length).length;
+  const inSight = (lane: number) => first <= lane && lane < end;
+  const isEmpty = !lanes.length && !p.ofSubject;
+  const bars = p.plots.length && !p.ofSubject ? lanes.flatMap((lane) => barsOf(lane, p.timeline)) : [];
   return (
     <section
       class="chart"
-      style={{ "--spans": `${outages}px` }}
+      style={{ "--spans": `${thinLanes * thinLaneHeight}px` }}
       ref={chart}
       onScroll={measure}
       // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and takes the keys that move the time
@@ -46,36 +55,60 @@ export function Chart(p: Content & { period: Period; move: Move }) {
       aria-label="Changes and rebalances over time"
       aria-describedby="keys"
     >
-      <div class="head">
-        <div class="axis" ref={axis} aria-hidden="true">
-          <Ticks {...scale} />
+      <div class="tracked" {...tracking(p.period, ".axis")}>
+        <div class="head">
+          <div class="axis" ref={axis} aria-hidden="true">
+            <Ticks {...scale} />
+          </div>
+          {Boolean(p.timeline.outages?.length) && <OutageLane {...scale} timeline={p.timeline} />}
+          {Boolean(p.ofSubject?.length) && <IncidentLane {...scale} incidents={p.ofSubject ?? []} now={p.timeline.now} />}
+          <ChangeLane marks={flags} chosen={chosen} />
+          {causes.length > 0 && <CauseLane {...scale} marks={causes} />}
         </div>
-        {outages > 0 && <OutageLane {...scale} timeline={p.timeline} />}
-        <ChangeLane marks={flags} chosen={chosen} />
-      </div>
-      <div class="lanes" style={{ height: `${Math.max(lanes.length, 1) * laneHeight}px` }}>
-        <svg aria-hidden="true" style={{ top: `${top}px`, height: `min(${height}px, 100% - ${top}px)` }}>
-          <Grid {...scale} timeline={p.timeline} />
-          <path class="links" d={links(chosen, flags, scale, top, (lane) => first <= lane && lane < end)} />
-        </svg>
-        <ol aria-label="Groups, most severe first">
-          {lanes.slice(first, end).map((lane, i) => (
-            <Lane
-              key={lane.group}
-              {...scale}
-              lane={lane}
-              index={first + i}
-              of={lanes.length}
-              timeline={p.timeline}
-              lit={lit.size ? lit : undefined}
-            />
-          ))}
-        </ol>
-        {!lanes.length && (
-          <p class="dim">{lacks(p.timeline) ? "No known incidents or rebalances" : "No incidents or rebalances"} in this period.</p>
+        <div class="lanes" style={{ height: `${(isEmpty ? 1 : lanes.length) * laneHeight}px` }}>
+          <svg aria-hidden="true" style={{ top: `${top}px`, height: `min(${height}px, 100% - ${top}px)` }}>
+            <Grid {...scale} timeline={p.timeline} />
+            <path class="links" d={links(chosen, flags, scale, top, inSight)} />
+          </svg>
+          <ol aria-label="Groups, most severe first">
+            {lanes.slice(first, end).map((lane, i) => (
+              <Lane
+                key={lane.group}
+                {...scale}
+                lane={lane}
+                index={first + i}
+                of={lanes.length}
+                timeline={p.timeline}
+                lit={lit.size ? lit : undefined}
+              />
+            ))}
+          </ol>
+          <svg class="cause-links" aria-hidden="true" style={{ top: `${top}px`, height: `min(${height}px, 100% - ${top}px)` }}>
+            <path d={causeLinks(causes, scale, top, inSight)} />
+          </svg>
+          {isEmpty && (
+            <p class="dim">{lacks(p.timeline) ? "No known incidents or rebalances" : "No incidents or rebalances"} in this period.</p>
+          )}
+        </div>
+        {p.plots.map((plot, n) => (
+          <PlotLane
+            key={plot.name}
+            {...scale}
+            plot={plot}
+            isFirst={n === 0}
+            bars={bars}
+            incidents={p.ofSubject ?? p.timeline.incidents ?? []}
+            now={Date.parse(p.timeline.now)}
+            ticks={ticksOf(scale).map(scaleOf(scale))}
+          />
+        ))}
+        {p.plots.length > 0 && (
+          <div class="axis" aria-hidden="true">
+            <Ticks {...scale} />
+          </div>
         )}
+        <Crosshair period={p.period} />
       </div>
-      {p.lag && <LagPlots {...scale} history={p.lag} bars={lanes.flatMap((lane) => barsOf(lane, p.timeline))} timeline={p.timeline} />}
     </section>
   );
 }
@@ -102,20 +135,24 @@ function useViewport(move: Move) {
   return { chart, axis, measure, ...size };
 }
 
-const ticksOf = (scale: Scale) => scaleOf(scale).ticks(Math.max(2, scale.width / 130));
+const ticksOf = (scale: Scale) => scaleOf(scale).ticks(Math.max(6, scale.width / 130));
 
 function Ticks(scale: Scale) {
   const [x, ticks] = [scaleOf(scale), ticksOf(scale)];
   const digits = ticks.some((t) => t.getMilliseconds()) ? 23 : ticks.some((t) => t.getSeconds()) ? 19 : 16;
   const label = (time: string) => (time.endsWith("00:00:00.000") ? time.slice(0, 10) : time.slice(11, digits));
   const fits = (t: Date) => x(t) + 3.5 * label(stamp(+t)).length < scale.width; // a character is about 7 pixels wide
+  const stride = Math.ceil((7 * (digits - 9) * ticks.length) / Math.max(scale.width, 1)); // so that the labels do not touch
   return (
     <>
-      {ticks.filter(fits).map((t) => (
-        <span key={+t} style={{ left: `${x(t)}px` }}>
-          {label(stamp(+t))}
-        </span>
-      ))}
+      {ticks
+        .filter((t, n) => n % stride === 0 && fits(t))
+        .map((t) => (
+          <span key={+t} style={{ left: `${x(t)}px` }}>
+            {label(stamp(+t))}
+          </span>
+        ))}
+      <CursorTime period={scale.period} />
     </>
   );
 }
@@ -144,5 +181,20 @@ function links(changes: Change[], flags: Mark<Change>[], scale: Scale, top: numb
       .filter((s) => inSight(s.lane))
       .map((s) => `M${from},0V${(s.lane + 0.5) * laneHeight - top}H${x(Date.parse(s.rebalance.from))}`);
   });
+  return paths.join("");
+}
+
+/** Returns an SVG path from each cause to the start of its incidents, where it ends in a dot. */
+function causeLinks(causes: Mark<Change>[], scale: Scale, top: number, inSight: (lane: number) => boolean): string {
+  const x = scaleOf(scale).clamp(true);
+  const paths = causes.flatMap(({ from, items }) =>
+    items
+      .flatMap((c) => c.caused)
+      .map(({ incident, lane }) =>
+        lane !== undefined && inSight(lane)
+          ? `M${x(from)},0V${(lane + 0.5) * laneHeight - top}H${x(Date.parse(incident.start))}m-2,0a2,2 0 0 0 4,0a2,2 0 0 0 -4,0`
+          : "",
+      ),
+  );
   return paths.join("");
 }

@@ -3,6 +3,7 @@ import { useMemo } from "preact/hooks";
 import { amend, param } from "../address";
 import type * as api from "../api";
 import { callers, count, named, number, span } from "../words";
+import { Crosshair, tracking } from "./crosshair";
 import type { Period } from "./period";
 import { gapsOf } from "./samples";
 
@@ -106,36 +107,39 @@ export function Heat({ group: g, detail, period, now }: { group: api.Group; deta
           </span>
         </p>
       </div>
-      <ol>
-        {first.map((b) =>
-          isNamed ? (
-            <li key={b.name}>
-              <h3>{b.name}</h3>
-              {b.rows.map((row) => (
-                <div key={row.name} class="strip">
-                  <span class="dim">{row.name}</span>
-                  {strip(row.name, [row])}
-                </div>
-              ))}
-            </li>
-          ) : (
-            <li key={b.name} class="strip sampled">
+      <div class="tracked" {...tracking(period, "svg")}>
+        <ol>
+          {first.map((b) =>
+            isNamed ? (
+              <li key={b.name}>
+                <h3>{b.name}</h3>
+                {b.rows.map((row) => (
+                  <div key={row.name} class="strip">
+                    <span class="dim">{row.name}</span>
+                    {strip(row.name, [row])}
+                  </div>
+                ))}
+              </li>
+            ) : (
+              <li key={b.name} class="strip sampled">
+                <span>
+                  {b.name} <small>{b.lagging === 1 ? `only ${sampleOf(b.rows)[0]?.name} lagged` : share(b)}</small>
+                </span>
+                {strip(b.name, sampleOf(b.rows))}
+              </li>
+            ),
+          )}
+          {rest.length > 0 && (
+            <li class="strip sampled">
               <span>
-                {b.name} <small>{b.lagging === 1 ? `only ${sampleOf(b.rows)[0]?.name} lagged` : share(b)}</small>
+                {count(rest.length, `other ${by}`)} <small>{share(others)}</small>
               </span>
-              {strip(b.name, sampleOf(b.rows))}
+              {strip("The others", sampleOf(others.rows))}
             </li>
-          ),
-        )}
-        {rest.length > 0 && (
-          <li class="strip sampled">
-            <span>
-              {count(rest.length, `other ${by}`)} <small>{share(others)}</small>
-            </span>
-            {strip("The others", sampleOf(others.rows))}
-          </li>
-        )}
-      </ol>
+          )}
+        </ol>
+        <Crosshair period={period} />
+      </div>
     </section>
   );
 }

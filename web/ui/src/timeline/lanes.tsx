@@ -5,7 +5,7 @@ import { GroupLink, Lines, severityTone } from "../parts";
 import { problemOf } from "../views/incidents";
 import { clock, count, minute, named, shown, spaced, span } from "../words";
 import { hueOf } from "./causes";
-import { type Bar, barsOf, byCause, type Change, type GroupLane, type Mark, marksOf, mostFirst } from "./marks";
+import { type Bar, barsOf, byCause, type Change, type GroupLane, hasEffect, type Mark, marksOf, mostFirst } from "./marks";
 import { inAddress, type Period, shortest, zoomed } from "./period";
 import { Bands, spanOfIncident } from "./spans";
 import { effectOf, pointable, Sentence, summaryOf } from "./tip";
@@ -138,7 +138,7 @@ export const choosing = ({ from, to }: Period) => here({ changes: `${from}-${to}
 function Changes({ mark, chosen }: { mark: Mark<Change>; chosen: boolean }) {
   const { items } = mark;
   const line = (c: Change) => [`${clock(c.from)} ${summaryOf(c)}`, effectOf(c)].filter(Boolean).join(": ");
-  const main = items.reduce((a, b) => (b.setOff.length > a.setOff.length ? b : a));
+  const [main = items[0]] = mostFirst(items);
   const rest = (listed: number) => (items.length > listed ? [`and ${count(items.length - listed, "other change")}`] : []);
   return (
     <a
@@ -149,7 +149,7 @@ function Changes({ mark, chosen }: { mark: Mark<Change>; chosen: boolean }) {
       aria-current={chosen}
       {...pointable(() => <Lines of={[...mostFirst(items).slice(0, 3).map(line), ...rest(3)]} />, items)}
     >
-      <span class={main.setOff.length ? "flag strong" : "flag"} data-count={items.length > 1 ? brief.format(items.length) : undefined} />
+      <span class={hasEffect(main) ? "flag strong" : "flag"} data-count={items.length > 1 ? brief.format(items.length) : undefined} />
     </a>
   );
 }

@@ -1,6 +1,7 @@
 // Converts events into marks. Events that are too close to point at are merged into one mark with a count, so the
 // cost of a frame depends on the screen size rather than the cluster size.
 import type * as api from "../api";
+import { second } from "../words";
 import type { Period } from "./period";
 
 export interface Mark<T> extends Period {
@@ -81,22 +82,50 @@ export function byCause(bars: Bar[]): [string, number][] {
   return [...sums].sort((a, b) => b[1] - a[1]);
 }
 
-/** A metadata change and the rebalances that it triggered. */
+/** A metadata change, the rebalances that it triggered, and the incidents that it caused. */
 export interface Change extends Period, api.TimelineChange {
   setOff: { group: string; lane: number; rebalance: api.LaneRebalance }[];
+  /** An incident of a broker or a topic has no lane. */
+  caused: { incident: api.Incident; lane?: number }[];
 }
 
-export function changesOf(t: api.Timeline): Change[] {
+/** An incident's start is estimated from commits, so it can precede its cause. */
+const slack = 30 * second;
+
+/** Returns the change that an incident's diagnosis names by its time. A change that only coincides with the incident is not its cause. */
+function causeOf(i: api.Incident, byTime: Map<string, Change[]>, outages: api.BrokerOutage[] = []): Change | undefined {
+  const isInTime = (at: string) => Date.parse(at) <= Date.parse(i.start) + slack;
+  const changeAt = (at: string) => (byTime.get(at)?.length === 1 ? byTime.get(at)?.[0] : undefined);
+  const { subject, kind } = i.explainedBy ?? {};
+  if (kind === "brokerDown" && subject?.kind === "broker") {
+    const outage = outages.findLast((o) => String(o.broker) === subject.name && isInTime(o.from));
+    const overlaps = outage && (!outage.until || Date.parse(outage.until) >= Date.parse(i.start));
+    return overlaps ? changeAt(outage.from) : undefined;
+  }
+  if (!i.cause) return undefined;
+  const times = i.finding.parts?.flatMap((part) => (part.role === "why" ? (part.times ?? []) : [])) ?? [];
+  return times.flatMap(({ at }) => (isInTime(at) && changeAt(at)) || [])[0];
+}
+
+export function changesOf(t: api.Timeline, ofSubject: api.Incident[] = []): Change[] {
   const key = (c: api.ChangeID) => `${c.offset} ${c.timestamp}`;
   const all = new Map<string, Change>(
-    t.changes.map((c) => [key(c), { ...c, from: Date.parse(c.timestamp), to: Date.parse(c.timestamp), setOff: [] }]),
+    t.changes.map((c) => [key(c), { ...c, from: Date.parse(c.timestamp), to: Date.parse(c.timestamp), setOff: [], caused: [] }]),
   );
-  lanesOf(t).forEach(({ group, rebalances }, lane) => {
+  const changes = [...all.values()];
+  const byTime = Map.groupBy(changes, (c) => c.timestamp);
+  const link = (incident: api.Incident, lane?: number) => causeOf(incident, byTime, t.outages)?.caused.push({ incident, lane });
+  for (const incident of ofSubject) link(incident);
+  lanesOf(t).forEach(({ group, rebalances, incidents }, lane) => {
+    for (const incident of incidents) link(incident, lane);
     for (const rebalance of rebalances) {
       for (const id of rebalance.setOffBy ?? []) all.get(key(id))?.setOff.push({ group, lane, rebalance });
     }
   });
-  return [...all.values()];
+  return changes;
 }
 
-export const mostFirst = (changes: Change[]) => changes.toSorted((a, b) => b.setOff.length - a.setOff.length);
+export const hasEffect = (c: Change) => c.setOff.length + c.caused.length > 0;
+
+export const mostFirst = (changes: Change[]) =>
+  changes.toSorted((a, b) => b.caused.length - a.caused.length || b.setOff.length - a.setOff.length);

@@ -31,10 +31,10 @@ export function gapsOf(steps: Period[], period: Period): Period[] {
     .filter((gap) => gap.from < gap.to);
 }
 
-/** Rounds up to a round number. */
+/** Rounds up to a round number, whose half is round too. */
 export function roundCount(n: number): number {
   const power = 10 ** Math.floor(Math.log10(Math.max(n, 1)));
-  return [1, 1.2, 1.5, 2, 3, 4, 6, 8, 10].map((digit) => Math.ceil(digit * power)).find((round) => round >= n) ?? n;
+  return [1, 1.2, 1.6, 2, 3, 4, 6, 8, 10].map((digit) => Math.ceil(digit * power)).find((round) => round >= n) ?? n;
 }
 
 /** Rounds a duration up to a round number of seconds, minutes, hours or days. */

@@ -2,8 +2,9 @@
 import { href } from "../address";
 import type * as api from "../api";
 import { Lines, severityTone, type Tone } from "../parts";
+import { subjectName } from "../subject";
 import { incidentHref, knownUntil, problemOf, period as when } from "../views/incidents";
-import { dated, named } from "../words";
+import { dated } from "../words";
 import { choosing, type Scale } from "./lanes";
 import type { Period } from "./period";
 import { pointable } from "./tip";
@@ -18,7 +19,7 @@ interface Span extends Period {
 export const spanOfIncident = (i: api.Incident, now: string): Span => ({
   from: Date.parse(i.start),
   to: Date.parse(i.ongoing ? now : knownUntil(i)),
-  label: `${named(i.group)}: ${problemOf(i)}`,
+  label: `${subjectName(i)}: ${problemOf(i)}`,
   details: [i.finding.summary, `${i.severity}, ${when(i)}`],
   tone: severityTone(i.severity),
   link: incidentHref(i),
@@ -58,16 +59,25 @@ export function Bands({ spans, period, width, labeled }: Scale & { spans: Span[]
   );
 }
 
-/** The height of the lane must match the style sheet. */
-export const outagesHeight = (t: api.Timeline) => (t.outages?.length ? 28 : 0);
-
 export const OutageLane = ({ timeline: t, ...scale }: Scale & { timeline: api.Timeline }) => (
-  <div class="lane outages">
+  <div class="lane thin outages">
     <div class="label">
       <strong>Outages</strong>
     </div>
     <div class="track">
       <Bands {...scale} labeled spans={(t.outages ?? []).map((o) => spanOfOutage(o, t)).sort((a, b) => b.to - a.to)} />
+    </div>
+  </div>
+);
+
+/** Shows the incidents of the broker or the topic that the view is about. */
+export const IncidentLane = ({ incidents, now, ...scale }: Scale & { incidents: api.Incident[]; now: string }) => (
+  <div class="lane thin">
+    <div class="label">
+      <strong>Incidents</strong>
+    </div>
+    <div class="track">
+      <Bands {...scale} labeled spans={incidents.map((i) => ({ ...spanOfIncident(i, now), label: problemOf(i) }))} />
     </div>
   </div>
 );

@@ -4,22 +4,27 @@ import { amend, here, href, type Params, param } from "../address";
 import type * as api from "../api";
 import { useAnswer } from "../live";
 import { Answered, Card, Search } from "../parts";
-import { ask, containing } from "../server";
+import { ask, containing, exactly } from "../server";
+import { subjectName } from "../subject";
 import { Table } from "../table";
+import { incidentHref, problemOf } from "../views/incidents";
 import { count, dated, named, second } from "../words";
 import { families, hueOf } from "./causes";
 import { Chart, type Content } from "./chart";
 import type { Move } from "./gestures";
 import { Heat } from "./heat";
-import { LagSamples } from "./lag";
-import { type Change, changesOf, mostFirst } from "./marks";
+import { LagSamples, lagPlots } from "./lag";
+import { type Change, changesOf, hasEffect, mostFirst } from "./marks";
 import { fixed, following, inAddress, inQuestion, moved, type Period, withoutEmptyStart, zoomed } from "./period";
+import type { Plot } from "./plot";
 import { CopyReport } from "./report";
 import { effectOf, leave, summaryOf, Tip } from "./tip";
 
 interface Props {
   /** The group to show. If absent, the timeline shows all groups. */
   group?: string;
+  /** The broker or the topic to show: its incidents and plots, and the groups that it concerns. */
+  subject?: { groups: string[]; incidents: api.Incident[]; plots: Plot[] };
   /** The period to show unless the URL selects one. */
   around?: Period;
   /** Selects the report to copy. By default it covers the period shown. */
@@ -30,8 +35,12 @@ interface Props {
   children: (timeline: api.Timeline, changes: Change[]) => ComponentChildren;
 }
 
+/** A broker or a topic has lanes for only this many groups, so that its plots stay in view. */
+const maxSubjectLanes = 5;
+
 export function Timeline(p: Props) {
-  const question = { ...inQuestion(p.around), group: p.group, match: containing(param("q")) };
+  const match = p.subject ? exactly(p.subject.groups.slice(0, maxSubjectLanes).sort()) : containing(param("q"));
+  const question = { ...inQuestion(p.around), group: p.group, match };
   const answer = useAnswer([question], () => ask<api.Timeline>("timeline", question));
   // The whole lag history is small, and panning then needs no request.
   const lag = useAnswer([p.group], async () =>
@@ -42,8 +51,10 @@ export function Timeline(p: Props) {
   );
 }
 
-function Loaded({ timeline, group, lag, around, report, partitionsOf, children }: Props & Pick<Content, "timeline" | "lag">) {
-  const changes = useMemo(() => changesOf(timeline), [timeline]);
+function Loaded({ timeline, group, subject, lag, around, report, partitionsOf, children }: Props & Pick<MovableProps, "timeline" | "lag">) {
+  const changes = useMemo(() => changesOf(timeline, subject?.incidents), [timeline, subject?.incidents]);
+  const plots = subject?.plots ?? (lag ? lagPlots(lag) : []);
+  const otherGroups = (subject?.groups.length ?? 0) - maxSubjectLanes;
   const [from = NaN, to = NaN] = param("changes")?.split("-").map(Number) ?? [];
   const chosen = useMemo(() => changes.filter((c) => from <= c.from && c.to <= to), [changes, from, to]);
   return (
@@ -53,14 +64,17 @@ function Loaded({ timeline, group, lag, around, report, partitionsOf, children }
         changes={changes}
         chosen={chosen}
         lag={lag}
+        plots={plots}
+        ofSubject={subject?.incidents}
         around={around}
         report={report ?? { group, since: timeline.since, until: timeline.until }}
-        searches={group === undefined}
+        searches={group === undefined && !subject}
         partitionsOf={partitionsOf}
       >
-        <Legend timeline={timeline} changes={changes} hasPlots={Boolean(lag)} />
+        <Legend timeline={timeline} changes={changes} hasPlots={plots.length > 0} />
         {lag && <LagSamples history={lag} />}
         <Omitted {...timeline} />
+        {otherGroups > 0 && <p class="dim">Not shown: {count(otherGroups, "more group")}.</p>}
         <Coverage group={group} from={timeline.since} />
       </Movable>
       <Tip />
@@ -70,7 +84,8 @@ function Loaded({ timeline, group, lag, around, report, partitionsOf, children }
   );
 }
 
-type MovableProps = Content & Pick<Props, "around" | "partitionsOf"> & { searches: boolean; report: Params; children: ComponentChildren };
+type MovableProps = Content &
+  Pick<Props, "around" | "partitionsOf"> & { lag?: api.LagHistory; searches: boolean; report: Params; children: ComponentChildren };
 
 /** Only this component re-renders during a pan or zoom. The URL, and therefore the request, updates when the gesture stops. */
 function Movable({ searches, around, report, partitionsOf, children, ...p }: MovableProps) {
@@ -143,8 +158,8 @@ function Periods({ period, around, move }: { period: Period; around?: Period; mo
 function Legend({ timeline: t, changes, hasPlots }: { timeline: api.Timeline; changes: Change[]; hasPlots: boolean }) {
   const hues = useMemo(() => new Set(t.lanes.flatMap((l) => [...l.rebalances, ...l.counts].map((r) => hueOf(r.cause)))), [t]);
   const marks: [unknown, string, string][] = [
-    [changes.some((c) => c.setOff.length), "flag strong", "change that triggered a rebalance"],
-    [changes.some((c) => !c.setOff.length), "flag", "other change"],
+    [changes.some(hasEffect), "flag strong", "change behind an incident or a rebalance"],
+    [!changes.every(hasEffect), "flag", "other change"],
     [t.incidents?.some((i) => i.severity === "critical"), "band bad", "critical"],
     [t.incidents?.some((i) => i.severity === "warning"), "band warn", "warning"],
     [hasPlots, "gap", "not measured"],
@@ -199,7 +214,14 @@ const Chosen = ({ changes }: { changes: Change[] }) => (
         Offset: (c) => (c.offset < 0 ? "polled" : c.offset),
         Effect: (c) => (
           <>
-            {effectOf(c) || <span class="dim">triggered none of the rebalances shown</span>}
+            {c.caused.slice(0, namedAtMost).map(({ incident: i }) => (
+              <p key={incidentHref(i)}>
+                <a href={incidentHref(i)}>
+                  {subjectName(i)}: {problemOf(i)}
+                </a>
+              </p>
+            ))}
+            {hasEffect(c) ? effectOf(c) : <span class="dim">triggered none of the rebalances shown</span>}
             <div class="wrap">
               {c.setOff.slice(0, namedAtMost).map(({ group, rebalance: { id } }) => (
                 <a key={id} href={href("rebalance", { group, id })}>

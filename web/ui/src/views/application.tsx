@@ -2,7 +2,8 @@
 import { useEffect, useState } from "preact/hooks";
 import { Command } from "../answer";
 import type * as api from "../api";
-import { explainWithLog, explainWithPods, localToken } from "../local";
+import { useAnswer } from "../live";
+import { explainWithLog, explainWithPods, explainWithRecordedPods, localToken } from "../local";
 import { clock, shellWord, shown } from "../words";
 
 /** An answer that includes the application's side. It is not refreshed, so it says when it was given. */
@@ -17,6 +18,13 @@ export function useDeeper(liveState?: string) {
   const [deeper, setDeeper] = useState<Deeper>();
   useEffect(() => setDeeper(undefined), [liveState]);
   return [deeper, setDeeper] as const;
+}
+
+/** In the demo, looks at the pods of a group whose problem the brokers cannot explain, as its narration does. */
+export function useRecordedPods(group: string | undefined, hasUnknownCause: boolean, status?: api.Status): api.Answer | undefined {
+  const isWanted = group !== undefined && hasUnknownCause && status?.metadata.source === "recording";
+  const { value, error } = useAnswer([group, isWanted], async () => (isWanted ? explainWithRecordedPods(group) : undefined));
+  return isWanted && !error && value?.kind ? value : undefined;
 }
 
 export function Application({ group, deeper, onChange }: { group: string; deeper?: Deeper; onChange: (deeper?: Deeper) => void }) {

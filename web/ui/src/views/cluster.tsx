@@ -1,12 +1,13 @@
-import { href } from "../address";
 import { AnswerPanel, answerOf, StateBadge } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
-import { Answered, Badge, Card, Title, type Tone } from "../parts";
+import { Answered, Badge, BrokerLink, Card, Title, type Tone } from "../parts";
 import { ask } from "../server";
 import { diagnose } from "../subject";
 import { Table } from "../table";
-import { count, dated, named, shown, span } from "../words";
+import { clock, count, dated, named, number, shown, span } from "../words";
+import { DiskSummary, fullestPercent } from "./disks";
+import { restartHref, useRestartSafety, Verdict } from "./safety";
 
 export const places = (p: api.PartitionCount) =>
   shown(p.first.map((one) => `${one.topic}-${one.partition}`).join(", ")) +
@@ -60,9 +61,10 @@ function Answers({ status: { findings }, current }: Known) {
   if (!findings) return current ? <WithoutFindings /> : null;
   return (
     <>
-      {findings.map((f) => (
+      {findings.map((f, n) => (
         <AnswerPanel
           key={JSON.stringify([f.subject, f.kind])}
+          label={`Answer ${n + 1}`}
           answer={answerOf(f)}
           affected={f.affectedGroups}
           tone={current ? undefined : "plain"}
@@ -83,7 +85,7 @@ const Observed = (p: { tone: Tone; current: boolean; text: string }) =>
 
 function Overview(known: Known) {
   const { kafka, clusterId, access } = known.status;
-  const brokers = useAnswer([], () => ask<api.BrokerList>("brokers"));
+  const brokers = useAnswer([], () => ask<api.BrokerList>("brokers", { detail: "true" }));
   return (
     <>
       <Answers {...known} />
@@ -92,29 +94,34 @@ function Overview(known: Known) {
         {access?.zooKeeper ? "ZooKeeper mode" : `metadata.version ${kafka.metadataVersion ?? "not known"}`}, cluster ID{" "}
         <code>{shown(clusterId ?? "not known")}</code>
       </p>
-      {risks(known.health).length > 0 && <Partitions {...known} />}
       <Card title="Brokers">
         <Answered answer={brokers}>{(list) => <Brokers {...known} brokers={list.brokers} />}</Answered>
       </Card>
+      <Partitions {...known} />
       <Quorum {...known} />
-      {risks(known.health).length === 0 && <Partitions {...known} />}
     </>
   );
 }
 
-function Brokers({ brokers, ...known }: Known & { brokers: api.Broker[] }) {
-  const { health, current } = known;
+/** Up to this many brokers get their verdict unasked. Each verdict is a prediction on all sidecars. */
+const maxVerdicts = 12;
+
+function Brokers({ brokers, health, current }: Known & { brokers: api.Broker[] }) {
   const down = (b: api.Broker) => health.brokersDown.find((d) => d.broker === b.broker);
-  // The controller of a fenced node may still be running, in which case a restart costs a vote.
-  const votes = (b: api.Broker) => health.quorum?.voters.some((v) => v.node === b.broker && v.state === "up");
   return (
     <>
       <Table
         label="Brokers"
-        rows={brokers.toSorted((a, b) => (a.rack ?? "").localeCompare(b.rack ?? "", "en", { numeric: true }))}
+        rows={brokers}
+        numeric={["Partitions", "Leaders"]}
+        keys={{
+          Broker: (b) => b.broker,
+          Disk: (b) => fullestPercent(b.detail?.disks) ?? -1,
+          Partitions: (b) => b.detail?.replicas ?? -1,
+          "Safe to restart?": (b) => b.broker,
+        }}
         columns={{
-          Rack: (b) => <span class="chip">{b.rack === null ? "no rack" : named(b.rack)}</span>,
-          Broker: (b) => `broker ${b.broker}`,
+          Broker: (b) => <BrokerLink id={b.broker} />,
           State: (b) => {
             const since = down(b)?.since;
             const text = b.fenced ? "fenced" : down(b) ? "shutting down" : "up";
@@ -125,41 +132,38 @@ function Brokers({ brokers, ...known }: Known & { brokers: api.Broker[] }) {
               </>
             );
           },
+          Host: (b) => shown(b.detail?.hosts.join(", ") || "–"),
+          Rack: (b) => (b.rack === null ? <span class="dim">none</span> : named(b.rack)),
+          Disk: (b) => (
+            <>
+              <DiskSummary disks={b.detail?.disks} />
+              {b.fenced && b.detail?.disksReadAt && <small>at {clock(b.detail.disksReadAt)}</small>}
+            </>
+          ),
+          Partitions: ({ detail: d }) => (
+            <>
+              {number(d?.replicas)} {d?.outOfSync ? <small>{number(d.outOfSync)} out of sync</small> : null}
+            </>
+          ),
+          Leaders: (b) => number(b.detail?.leaders),
           "Safe to restart?": (b) =>
-            (b.fenced || down(b)) && !votes(b) ? <span class="dim">already down</span> : <Restart {...known} broker={b.broker} />,
+            brokers.length > maxVerdicts ? <a href={restartHref(b.broker)}>Check</a> : <Restart key={b.broker} broker={b.broker} />,
         }}
       />
-      <p class="dim">
-        Each result applies to restarting that broker alone.{health.assumed && ` The results are ${shown(health.assumed)}.`}
-        {health.partial && ` The ${shown(health.partial)}.`}
-      </p>
+      <p class="dim">Each verdict applies to restarting that broker alone.</p>
     </>
   );
 }
 
-function Restart({ health, current, broker }: Known & { broker: number }) {
-  if (!current) return <Badge>not known</Badge>;
-  const impact = health.cannotRestart.find((r) => r.broker === broker);
-  const result = (tone: Tone, text: string, reasons: (string | false | undefined)[] = []) => (
+function Restart({ broker }: { broker: number }) {
+  const safety = useRestartSafety(broker);
+  if (!safety) return <span class="dim">Loading…</span>;
+  return (
     <>
-      <Badge tone={tone}>{text}</Badge>{" "}
-      <a href={href("whatif", { plan: JSON.stringify([{ kind: "restartBroker", broker }]) })}>Predict restart</a>
-      {reasons.map((reason) => reason && <small key={reason}>{reason}</small>)}
+      <Verdict of={safety.verdict} /> <a href={restartHref(broker)}>Details</a>
+      {safety.verdict !== "safe" && <small>{shown(safety.reason)}</small>}
     </>
   );
-  if (impact)
-    return result("bad", "not safe", [
-      impact.losesQuorum && "The controller quorum would lose its majority.",
-      impact.leaderless.count > 0 && `${count(impact.leaderless.count, "partition")} would go offline.`,
-      impact.underMinIsr.count > 0 && `${count(impact.underMinIsr.count, "partition")} would fall below min.insync.replicas.`,
-    ]);
-  const doubts = [
-    !health.quorum && "The quorum's voters are not known.",
-    health.quorum?.restartUnknown?.includes(broker) && "The quorum's majority depends on controllers of unknown state.",
-    health.assumed && "min.insync.replicas is not known.",
-    health.partial && "ACLs may hide some topics.",
-  ];
-  return doubts.some(Boolean) ? result("warn", "no known risk", doubts) : result("good", "safe");
 }
 
 const voterStates: Record<string, { tone: Tone; text: string }> = {

@@ -78,7 +78,7 @@ const aboutFinding = /^(critical|warning|info|impact|evidence|exception|where|wh
 const verdicts: Record<string, string> = { supported: "supported", cannotTell: "cannot tell", ruledOut: "ruled out" };
 
 /** Lists every finding with its evidence, and every candidate cause with the reason for its verdict. */
-const Findings = ({ findings }: { findings: api.Finding[] }) => (
+export const Findings = ({ findings }: { findings: api.Finding[] }) => (
   <>
     {findings.map((f) => (
       <div key={f.kind + f.summary} class="stack finding">

@@ -2,21 +2,25 @@
 import { href, param } from "../address";
 import { AnswerPanel, answerOf, type Figure, StateBadge } from "../answer";
 import type * as api from "../api";
-import { useAnswer } from "../live";
+import { type Answer, useAnswer } from "../live";
 import { Answered, Badge, Labels, Title, timeLag, unsubscribedLag, withoutMetadata } from "../parts";
 import { explain } from "../server";
 import { subjectHref } from "../subject";
 import { Timeline } from "../timeline/timeline";
 import { dated, named, number, shown, span } from "../words";
-import { Application, useDeeper } from "./application";
+import { Application, useDeeper, useRecordedPods } from "./application";
+import { Comparison } from "./attempts";
 import { Evidence } from "./evidence";
 import { epochText } from "./rebalance";
 
-export function Group() {
+export function Group({ status }: { status: Answer<api.Status> }) {
   const id = param("id") ?? "";
   const response = useAnswer([id], () => explain(id));
   const [deeper, setDeeper] = useDeeper(response.value?.answer?.state);
-  const [g, answer] = [response.value?.group, deeper?.answer ?? (response.value && answerIn(response.value))];
+  const [g, live] = [response.value?.group, response.value && answerIn(response.value)];
+  const lead = g?.diagnosis?.findings.find((f) => f.kind === live?.kind);
+  const recorded = useRecordedPods(id, lead?.differential?.cause === null, status.value);
+  const answer = deeper?.answer ?? recorded ?? live;
   const cause = g?.diagnosis?.findings.find((f) => f.explainedBy)?.explainedBy;
   const silent = g?.diagnosis?.silentTopics?.reported;
   return (
@@ -37,7 +41,12 @@ export function Group() {
               </AnswerPanel>
             )}
             <Timeline group={id} partitionsOf={g ?? undefined}>
-              {(timeline) => <Evidence explanation={e} timeline={timeline} />}
+              {(timeline) => (
+                <>
+                  {lead?.comparison && <Comparison {...lead.comparison} />}
+                  <Evidence explanation={e} timeline={timeline} />
+                </>
+              )}
             </Timeline>
           </>
         )}

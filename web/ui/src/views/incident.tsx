@@ -2,13 +2,13 @@
 import { param } from "../address";
 import { AnswerPanel, answerOf, type Figure } from "../answer";
 import type * as api from "../api";
-import { useAnswer } from "../live";
+import { type Answer, useAnswer } from "../live";
 import { Answered, Card, Fold, Lines, Title } from "../parts";
 import { ask, explain } from "../server";
 import { subjectHref, subjectName, subjectParams } from "../subject";
 import { Timeline } from "../timeline/timeline";
 import { clock, dated, number, shown, span } from "../words";
-import { Application, useDeeper } from "./application";
+import { Application, useDeeper, useRecordedPods } from "./application";
 import { lasted, period, Severity } from "./incidents";
 
 function subjectInAddress(): api.Subject | undefined {
@@ -17,7 +17,7 @@ function subjectInAddress(): api.Subject | undefined {
   return param("cluster") ? { kind: "cluster" } : undefined;
 }
 
-export function Incident() {
+export function Incident({ status }: { status: Answer<api.Status> }) {
   const subject = subjectInAddress();
   const group = subject ? undefined : (param("group") ?? "");
   const about = { group, subject };
@@ -26,6 +26,8 @@ export function Incident() {
   const i = answer.value?.incidents[0] ?? answer.value?.clusterIncidents?.[0];
   const [deeper, setDeeper] = useDeeper(i?.ongoing ? i.severity : undefined);
   const now = useAnswer([group, i?.ongoing], async () => (i?.ongoing && group !== undefined ? (await explain(group)).group : null)).value;
+  const lead = now?.diagnosis?.findings.find((f) => f.kind === i?.finding.kind);
+  const recorded = useRecordedPods(group, lead?.differential?.cause === null, status.value);
   return (
     <>
       <Title text={`${subjectName(about)} incident`}>
@@ -37,7 +39,7 @@ export function Incident() {
           i && (
             <>
               <AnswerPanel
-                answer={deeper?.answer ?? pastAnswer(i)}
+                answer={deeper?.answer ?? recorded ?? pastAnswer(i)}
                 figures={figuresOf(i)}
                 next={i.ongoing && (deeper || !isRepaired(i)) ? "Next" : "Suggested at the time"}
                 tone={i.ongoing ? undefined : "plain"}

@@ -28,7 +28,7 @@ function lagOf(m: api.Member, owned: api.PartitionLag[]): (api.Lag & { unknownPa
 
 /** Returns the columns for a lag. */
 export const lagColumns = <T,>(lagIn: (row: T) => (api.Lag & { unknownPartitions?: number }) | undefined) => ({
-  Lag: (row: T) => number(lagIn(row)?.messages),
+  Lag: (row: T) => `${lagIn(row)?.unknownPartitions && lagIn(row)?.messages != null ? "≥ " : ""}${number(lagIn(row)?.messages)}`,
   "Time lag": (row: T) => <TimeLag of={lagIn(row)} />,
   Progress: (row: T) => <Progress of={lagIn(row)} />,
 });

@@ -1,11 +1,13 @@
-// The predicted effects of a plan, most severe first.
+// The verdict on a plan, and then its costs.
+import { useState } from "preact/hooks";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, Card, GroupLink, Lines, lacks } from "../parts";
+import { Answered, Badge, Card, Fold, GroupLink, Lines, lacks } from "../parts";
 import { askAll } from "../server";
 import { Table } from "../table";
-import { count, number, shown, spaced } from "../words";
+import { clock, count, number, shown, spaced } from "../words";
 import { places } from "./cluster";
+import { SafetyPanel, safetyOf } from "./safety";
 
 const fates = [
   { tone: "bad", words: "will shut down", has: (p: api.Prediction) => p.ends },
@@ -16,39 +18,83 @@ const fates = [
   { tone: "good", words: "will not rebalance", has: () => true },
 ] as const;
 
-/** Fetches the prediction only once, because a large plan takes the sidecar about a second. */
+/** Fetches the prediction only on request, because a large plan takes the sidecar about a second. */
 export function Prediction({ plan }: { plan: api.Change[] }) {
-  const answer = useAnswer([], () => askAll<api.Whatif>("whatif", {}, JSON.stringify(plan)), "once");
+  const [checkedAt, setCheckedAt] = useState(Date.now);
+  const answer = useAnswer([checkedAt], () => askAll<api.Whatif>("whatif", {}, JSON.stringify(plan)), "once");
+  // An earlier verdict may no longer hold.
   return (
-    <Answered answer={answer}>
+    <Answered answer={answer.current ? { ...answer, value: answer.error ? undefined : answer.value } : { current: false }}>
       {(w) => (
         <>
-          {w.deletedTopics?.map((topic) => (
-            <DeletedTopic key={topic.topic} of={topic} isPartial={!!lacks(w)} />
-          ))}
+          <SafetyPanel safety={safetyOf(w)}>
+            <span class="dim">Checked at {clock(checkedAt)}</span>
+            <button type="button" onClick={() => setCheckedAt(Date.now())}>
+              Check again
+            </button>
+          </SafetyPanel>
           {!w.deletedTopics && plan.some((change) => change.kind === "deleteTopic") && (
             <p class="notice warn">The plan may destroy unconsumed messages. This sidecar is too old to count them.</p>
           )}
-          {w.outages.map((o, i) => (
-            <Outage key={i} {...o} />
-          ))}
-          {w.durabilityLosses?.map((loss, i) => (
-            <div key={i} class="notice warn">
-              <Lines of={[loss.summary, places(loss.partitions)]} />
-            </div>
-          ))}
-          {w.assumedVoters && (
-            <p class="notice warn">
-              The quorum's majority depends on dedicated controllers ({w.assumedVoters.join(", ")}), and the metadata log does not show
-              whether they are running. First check them with <code>kafka-metadata-quorum.sh</code>.
-            </p>
-          )}
+          {w.safety ? <Affected {...w} /> : <HarmWithoutVerdict {...w} />}
           <Groups {...w} />
         </>
       )}
     </Answered>
   );
 }
+
+const DeletedTopics = (w: api.Whatif) => (
+  <>
+    {w.deletedTopics?.map((topic) => (
+      <DeletedTopic key={topic.topic} of={topic} isPartial={!!lacks(w)} />
+    ))}
+  </>
+);
+
+/** Lists the groups and the partitions of which the verdict names only the first. */
+function Affected(w: api.Whatif) {
+  const harms = [...w.outages, ...(w.durabilityLosses ?? [])].filter((harm) => harm.partitions.count);
+  return (
+    <>
+      <DeletedTopics {...w} />
+      {harms.length > 0 && (
+        <div class="card folds">
+          <Fold title="Affected partitions">
+            {() => (
+              <Table
+                label="Affected partitions"
+                rows={harms}
+                columns={{ Problem: (harm) => shown(harm.summary ?? spaced(harm.kind)), Partitions: (harm) => places(harm.partitions) }}
+              />
+            )}
+          </Fold>
+        </div>
+      )}
+    </>
+  );
+}
+
+/** Shows what a sidecar of an earlier release predicts. */
+const HarmWithoutVerdict = (w: api.Whatif) => (
+  <>
+    <DeletedTopics {...w} />
+    {w.outages.map((o, i) => (
+      <Outage key={i} {...o} />
+    ))}
+    {w.durabilityLosses?.map((loss, i) => (
+      <div key={i} class="notice warn">
+        <Lines of={[loss.summary, places(loss.partitions)]} />
+      </div>
+    ))}
+    {w.assumedVoters && (
+      <p class="notice warn">
+        The quorum's majority depends on dedicated controllers ({w.assumedVoters.join(", ")}), and the metadata log does not show whether
+        they are running. First check them with <code>kafka-metadata-quorum.sh</code>.
+      </p>
+    )}
+  </>
+);
 
 /** `kraftside ui` may be relaying an older sidecar, which sends no summary. */
 const withoutSummary = (o: api.Outage) =>
@@ -100,11 +146,12 @@ function Groups(w: api.Whatif) {
   const sums = fates.slice(0, -1).flatMap((fate) => (byFate.has(fate) ? `${number(byFate.get(fate)?.length)} ${fate.words}` : []));
   return (
     <Card
-      title={`Of ${count(
+      title={`Cost: of ${count(
         examined.reduce((sum, e) => sum + e.groups, 0),
         lacks(w) ? "known group" : "group",
       )}, ${sums.join(", ") || "none will rebalance"}`}
     >
+      <Lines of={w.safety?.costs ?? []} />
       <Table
         label="Predictions"
         rows={rows}

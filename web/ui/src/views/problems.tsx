@@ -9,17 +9,21 @@ import { ask, explain, literal } from "../server";
 import { Sparkline } from "../sparkline";
 import { explains, subjectHref, subjectName } from "../subject";
 import { count, number, shown } from "../words";
+import { useRecordedPods } from "./application";
 import { FindingBadge, isClusterCurrent } from "./cluster";
 
 /** The number of group problems that are shown with their answer. Each takes a request. */
 const most = 3;
 
-/** Reports whether two groups have the same diagnosis, so that one answer stands for both. */
-const isAlike = (a: api.GroupFinding, b: api.GroupFinding) => diagnosisOf(a) === diagnosisOf(b);
+const sharesCause = (a: api.GroupFinding, b: api.GroupFinding) =>
+  Boolean(a.differential?.sharedId) && a.differential?.sharedId === b.differential?.sharedId;
+
+/** Reports whether two groups have the same cause or the same diagnosis, so that one answer stands for both. */
+const isAlike = (a: api.GroupFinding, b: api.GroupFinding) => sharesCause(a, b) || diagnosisOf(a) === diagnosisOf(b);
 
 /** A finding without a differential diagnosis has its reason only in its text, so it resembles no other. */
 const diagnosisOf = ({ group, kind, severity, place, differential: d }: api.GroupFinding) =>
-  JSON.stringify(d ? [kind, severity, place, d.cause, d.cause ? (d.sharedId ?? group) : d.suspects] : group);
+  JSON.stringify(d ? [kind, severity, place, d.cause, d.cause ? group : d.suspects] : group);
 
 /** Returns the groups that need attention, without those whose problem is the impact of one of the causes. */
 function ownProblems(all: api.Attention | undefined, causes: api.Finding[]): api.Attention | undefined {
@@ -67,6 +71,7 @@ export function Problems({ status, failed }: { status: api.Status; failed: boole
               <Problem
                 key={f.group}
                 finding={f}
+                status={status}
                 summary={trends?.groups.find((g) => g.group === f.group)}
                 alike={all.filter((other) => other !== f && isAlike(f, other))}
               />
@@ -108,7 +113,7 @@ function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; 
   const answer = answerOf(f);
   // The finding names only groups with members, but it can also explain why a group has none.
   const explained = status.attention?.groups.filter((g) => explains(f, g)).map((g) => g.group) ?? [];
-  const groups = [...new Set([...explained, ...(f.affectedGroups?.groups ?? [])])];
+  const groups = [...new Set([...explained.sort(), ...(f.affectedGroups?.groups ?? [])])];
   return (
     <li>
       <div class="subject">
@@ -124,12 +129,21 @@ function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; 
   );
 }
 
-function Problem({ finding: f, summary, alike }: { finding: api.GroupFinding; summary?: api.Summary; alike: api.GroupFinding[] }) {
+interface GroupProblem {
+  finding: api.GroupFinding;
+  status: api.Status;
+  summary?: api.Summary;
+  /** The other groups for which the answer stands. */
+  alike: api.GroupFinding[];
+}
+
+function Problem({ finding: f, status, summary, alike }: GroupProblem) {
   const { value } = useAnswer([f.group], () => explain(f.group));
   const unsubscribed = unsubscribedLag(f);
-  const { what, where, why, next, command, state } = value?.answer?.kind
-    ? value.answer
-    : { ...answerOf(f), why: undefined, next: undefined };
+  const recorded = useRecordedPods(f.group, f.differential?.cause === null, status);
+  const live = value?.answer?.kind ? value.answer : { ...answerOf(f), why: undefined, next: undefined };
+  const { what, where, why, quote, next, command, pods, state } = recorded ?? live;
+  const victims = alike.some((other) => sharesCause(f, other)) ? [f, ...alike].map((one) => one.group) : [];
   return (
     <li>
       <div class="subject">
@@ -149,8 +163,8 @@ function Problem({ finding: f, summary, alike }: { finding: api.GroupFinding; su
       </div>
       <div class="stack">
         <p class="sentence">{shown(what)}</p>
-        <Reasons answer={{ state, what, where, why, next, command }} />
-        {alike.length > 0 && (
+        <Reasons answer={{ state, what, where, why, quote, next, command, pods }} affected={{ groups: victims }} />
+        {alike.length > 0 && !victims.length && (
           <Named groups={alike} label="Same diagnosis:">
             {alike.length > namedAtMost && <span class="dim">and more</span>}
           </Named>

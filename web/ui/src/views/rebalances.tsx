@@ -6,7 +6,7 @@ import { Card, GroupLink, lacks } from "../parts";
 import { ask } from "../server";
 import { Table } from "../table";
 import { choosing } from "../timeline/lanes";
-import { type Change, mostFirst } from "../timeline/marks";
+import type { Change } from "../timeline/marks";
 import { pointable, summaryOf } from "../timeline/tip";
 import { clock, named, number, span } from "../words";
 
@@ -19,8 +19,9 @@ export const Rebalances = ({ timeline, changes }: { timeline: api.Timeline; chan
       <Card title="Changes that triggered the most rebalances">
         <Table
           label="Changes that triggered the most rebalances"
-          rows={mostFirst(changes)
+          rows={changes
             .filter((c) => c.setOff.length)
+            .sort((a, b) => b.setOff.length - a.setOff.length)
             .slice(0, few)}
           empty={lacks(timeline) ? "None known." : "No metadata change triggered a rebalance in this period."}
           numeric={["Rebalances", "Groups"]}

@@ -1,29 +1,39 @@
+// One topic: the answer, its traffic over time, its consumers, and then its partitions.
 import { param } from "../address";
-import { AnswerPanel } from "../answer";
+import type { Figure } from "../answer";
 import type * as api from "../api";
-import { useAnswer } from "../live";
-import { Answered, Badge, Card, GroupLink, lacks, Title } from "../parts";
+import { type Answer, useAnswer } from "../live";
+import { Answered, Badge, BrokerLink, Card, Fold, GroupLink, Health, lacks, Title } from "../parts";
 import { ask } from "../server";
-import { diagnose } from "../subject";
 import { Table } from "../table";
-import { count, dated, named } from "../words";
+import type { Plot } from "../timeline/plot";
+import { roundCount } from "../timeline/samples";
+import { Timeline } from "../timeline/timeline";
+import { count, dated, minute, named, rate, shown, size } from "../words";
 import { lagColumns } from "./lag";
-import { Flaws, useReaders } from "./topics";
+import { SubjectAnswer, SubjectBadge, SubjectFolds, useDiagnosis } from "./subject";
+import { Flaws, type Reader, useReaders } from "./topics";
 
 type Placed = api.OneTopic & api.BrokerList;
 
-export function Topic() {
+export function Topic({ status }: { status: Answer<api.Status> }) {
   const name = param("name") ?? "";
+  const path = `topics/${encodeURIComponent(name)}`;
   const answer = useAnswer([name], async (): Promise<Placed> => {
-    const [topic, brokers] = await Promise.all([ask<api.OneTopic>(`topics/${encodeURIComponent(name)}`), ask<api.BrokerList>("brokers")]);
+    const [topic, brokers] = await Promise.all([ask<api.OneTopic>(path), ask<api.BrokerList>("brokers")]);
     return { ...brokers, ...topic };
   });
-  const diagnosis = useAnswer([name], () => diagnose({ kind: "topic", name })).value;
+  // The size takes requests to the brokers, so it is measured only once, and does not delay the rest.
+  const measured = useAnswer([name], () => ask<api.OneTopic>(path, { measure: "true" }), "once").value?.size;
+  const diagnosed = useDiagnosis({ kind: "topic", name }, status.value);
+  const { diagnosis } = diagnosed;
+  const history = diagnosis?.trafficHistory;
   const readersOf = useReaders();
   const all = answer.value?.partitions;
   return (
     <>
       <Title text={named(name)}>
+        <SubjectBadge {...diagnosed} />
         {all && (
           <>
             <Badge>{count(all.length, "partition")}</Badge>
@@ -34,24 +44,91 @@ export function Topic() {
       <Answered answer={answer}>
         {(topic) => (
           <>
-            {diagnosis?.answer.kind && <AnswerPanel answer={diagnosis.answer} tone={diagnosis.notCurrent ? "plain" : undefined} />}
+            <SubjectAnswer {...diagnosed} figures={figuresOf(topic.traffic, history, measured)} />
+            {diagnosis && (
+              <Timeline
+                subject={{
+                  groups: readersOf(topic).map((r) => r.group),
+                  incidents: diagnosis.incidents,
+                  plots: history ? [trafficPlot(history, !topic.traffic?.problem)] : [],
+                }}
+              >
+                {() => <Unknowns traffic={topic.traffic} history={history} size={measured} />}
+              </Timeline>
+            )}
+            <Consumers topic={topic} readers={readersOf(topic)} />
             <Replicas {...topic} />
-            <div class="cards">
-              <Card title="Consumer groups">
-                <Table
-                  label="Groups"
-                  rows={readersOf(topic)}
-                  empty={lacks(topic) ? "No known groups." : undefined}
-                  numeric={["Lag", "Time lag"]}
-                  columns={{ Group: (r) => <GroupLink id={r.group} />, ...lagColumns((r: { lag?: api.Lag }) => r.lag) }}
-                />
-              </Card>
-              <Identity {...topic} />
+            <div class="card folds">
+              {diagnosis && <SubjectFolds {...diagnosis} />}
+              <Fold title="Topic hash">{() => <Identity {...topic} />}</Fold>
             </div>
           </>
         )}
       </Answered>
     </>
+  );
+}
+
+function figuresOf(traffic?: api.TopicTraffic, history?: api.TrafficHistory, measured?: api.TopicSize): Figure[] {
+  const [perSecond, usual, bytes] = [traffic?.messagesPerSecond, history?.usualNow, measured?.bytes];
+  const all = [
+    traffic && { label: "Messages/s", value: perSecond == null ? "not known" : rate(perSecond) },
+    usual !== undefined && { label: "Usual now", value: `≥ ${rate(usual)}` },
+    measured && { label: "Size", value: bytes == null ? "not known" : `${measured.isBound ? "≥ " : ""}${size(bytes)}` },
+  ];
+  return all.flatMap((figure) => figure || []);
+}
+
+function trafficPlot({ minutes, hours, usual }: api.TrafficHistory, isMeasured: boolean): Plot {
+  const steps = (all: api.RateRange[]) =>
+    all.map((r) => ({ from: Date.parse(r.from), to: Date.parse(r.until), low: r.low, value: r.high }));
+  // The hours take over where the minutes end.
+  const recent = steps(minutes);
+  const earlier = steps(hours).map((s) => ({ ...s, to: Math.min(s.to, recent[0]?.from ?? Infinity) }));
+  return {
+    name: "Traffic",
+    what: "messages/s",
+    series: [
+      { kind: "range", name: "hourly range", steps: earlier.filter((s) => s.to - s.from >= minute) },
+      { kind: "reference", name: "usual low", steps: steps(usual) },
+      { kind: "value", name: "produced", steps: recent },
+    ],
+    format: rate,
+    round: roundCount,
+    overdueMs: isMeasured ? 3 * minute : 0,
+  };
+}
+
+function Unknowns({ traffic, history, size }: { traffic?: api.TopicTraffic; history?: api.TrafficHistory; size?: api.TopicSize }) {
+  const notes = [
+    traffic?.problem && `The current traffic is not known, because ${traffic.problem}.`,
+    !history && "There is no traffic history.",
+    history &&
+      history.usualNow === undefined &&
+      "The usual rate at this time of day is known only from earlier days, and there is none yet.",
+    size?.problem && `The size is ${size.isBound ? "a lower bound" : "not known"}: ${size.problem}.`,
+  ].filter(Boolean);
+  return notes.length ? <small>{shown(notes.join(" "))}</small> : null;
+}
+
+function Consumers({ topic, readers }: { topic: Placed; readers: Reader[] }) {
+  // The lag omits the partitions without a leader.
+  const unknownPartitions = topic.partitions.filter((p) => p.leader === null).length;
+  const { Progress, ...figures } = lagColumns((r: Reader) => r.lag && { ...r.lag, unknownPartitions });
+  return (
+    <Card title="Consumer groups">
+      <Table
+        label="Groups"
+        rows={readers}
+        empty={lacks(topic) ? "No known groups." : undefined}
+        numeric={["Lag", "Time lag"]}
+        columns={{
+          Group: (r) => <GroupLink id={r.group} />,
+          ...figures,
+          State: (r) => (r.problem ? <Health problem={r.problem} /> : Progress(r)),
+        }}
+      />
+    </Card>
   );
 }
 
@@ -90,7 +167,7 @@ function Replicas({ partitions, brokers }: Placed) {
               ))}
             </div>
           ),
-          Leader: (p) => p.leader ?? "none",
+          Leader: (p) => (p.leader === null ? "none" : racks.has(p.leader) ? <BrokerLink id={p.leader} /> : `broker ${p.leader}`),
           ISR: (p) => p.isr.join(", ") || "empty",
           Notes: (p) => <Flaws of={[p]} />,
         }}
@@ -100,24 +177,22 @@ function Replicas({ partitions, brokers }: Placed) {
 }
 
 const Identity = ({ topicId, hash }: api.Topic) => (
-  <Card title="Topic hash">
-    <dl>
-      <dt>topic ID</dt>
-      <dd>
-        <code>{topicId}</code>
-      </dd>
-      <dt>hash</dt>
-      <dd>
-        <code>{hash.kafka ?? "none"}</code>
-      </dd>
-      {hash.since?.record && hash.since.timestamp && (
-        <>
-          <dt>last change</dt>
-          <dd>
-            {dated(hash.since.timestamp)}, {hash.since.offset === -1 ? "polled" : `${hash.since.record} at offset ${hash.since.offset}`}
-          </dd>
-        </>
-      )}
-    </dl>
-  </Card>
+  <dl>
+    <dt>topic ID</dt>
+    <dd>
+      <code>{topicId}</code>
+    </dd>
+    <dt>hash</dt>
+    <dd>
+      <code>{hash.kafka ?? "none"}</code>
+    </dd>
+    {hash.since?.record && hash.since.timestamp && (
+      <>
+        <dt>last change</dt>
+        <dd>
+          {dated(hash.since.timestamp)}, {hash.since.offset === -1 ? "polled" : `${hash.since.record} at offset ${hash.since.offset}`}
+        </dd>
+      </>
+    )}
+  </dl>
 );

@@ -11,13 +11,17 @@ import { useSummaries } from "./groups";
 export interface Reader {
   group: string;
   lag?: api.Lag;
+  /** The group's worst problem, which may concern another topic. */
+  problem?: api.Finding;
 }
 
 /** Finds the groups that subscribe to a topic or have offsets in it, highest lag first. */
 export function useReaders(): (topic: api.Topic) => Reader[] {
   const groups = useSummaries().value?.groups;
   const lags = useMemo(() => {
-    const all = (groups ?? []).flatMap((g) => Object.entries(g.topicLags ?? {}).map(([topic, lag]) => ({ topic, group: g.group, lag })));
+    const all = (groups ?? []).flatMap((g) =>
+      Object.entries(g.topicLags ?? {}).map(([topic, lag]) => ({ topic, group: g.group, lag, problem: g.problem })),
+    );
     return Map.groupBy(all, (reader) => reader.topic);
   }, [groups]);
   return (topic) => {

@@ -31,7 +31,8 @@ export function Whatif() {
     setRefused(undefined);
     Promise.all(next)
       .then(addressOf)
-      .then((address) => location.assign(address), setRefused);
+      .then((address) => location.assign(address), setRefused)
+      .then(() => scrollTo(0, 0)); // the verdict is above the form
   };
   const problem = refused ?? error;
   return (
@@ -39,26 +40,26 @@ export function Whatif() {
       <Title text="What if">
         <span class="dim">Nothing here changes the cluster. The plan is stored in the URL, so you can share it as a link.</span>
       </Title>
-      <Card title="Plan">
-        <ol class="plan">
-          {plan.map((change, i) => (
-            <li key={i}>
-              {describe(change)}{" "}
-              <button type="button" aria-label={`Remove change ${i + 1}`} onClick={() => go(plan.toSpliced(i, 1))}>
-                Remove
-              </button>
-              {typeof change.plan === "string" && (
-                <details>
-                  <summary>File contents</summary>
-                  <textarea aria-label="File contents" readOnly value={change.plan} />
-                </details>
-              )}
-            </li>
-          ))}
-        </ol>
-        <ChangeForm add={(change) => go([...plan, change])} />
-        <FileDrop take={(file) => go([...plan, reassignment(file)])} />
-      </Card>
+      {plan.length > 0 && (
+        <Card title="Plan">
+          <ol class="plan">
+            {plan.map((change, i) => (
+              <li key={i}>
+                {describe(change)}{" "}
+                <button type="button" aria-label={`Remove change ${i + 1}`} onClick={() => go(plan.toSpliced(i, 1))}>
+                  Remove
+                </button>
+                {typeof change.plan === "string" && (
+                  <details>
+                    <summary>File contents</summary>
+                    <textarea aria-label="File contents" readOnly value={change.plan} />
+                  </details>
+                )}
+              </li>
+            ))}
+          </ol>
+        </Card>
+      )}
       {problem && (
         <p class="notice bad" role="alert">
           {problem.message}.
@@ -67,6 +68,10 @@ export function Whatif() {
       <div aria-live="polite" class="stack">
         {plan.length > 0 && <Prediction key={JSON.stringify(plan)} plan={plan} />}
       </div>
+      <Card title="Add a change">
+        <ChangeForm add={(change) => go([...plan, change])} />
+        <FileDrop take={(file) => go([...plan, reassignment(file)])} />
+      </Card>
     </>
   );
 }

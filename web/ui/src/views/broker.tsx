@@ -1,0 +1,98 @@
+// One broker: the answer, whether it can be restarted, and then the evidence over time.
+import { href, param } from "../address";
+import type { Figure } from "../answer";
+import type * as api from "../api";
+import { type Answer, useAnswer } from "../live";
+import { Answered, Card, Title } from "../parts";
+import { ask } from "../server";
+import { Timeline } from "../timeline/timeline";
+import { named, number, shown } from "../words";
+import { Disks, describeFullest, diskPlot } from "./disks";
+import { restartHref, SafetyPanel, useRestartSafety } from "./safety";
+import { SubjectAnswer, SubjectBadge, SubjectFolds, useDiagnosis } from "./subject";
+
+export function Broker({ status }: { status: Answer<api.Status> }) {
+  const id = param("id") ?? "";
+  const list = useAnswer([], () => ask<api.BrokerList>("brokers", { detail: "true" }));
+  const diagnosed = useDiagnosis({ kind: "broker", name: id }, status.value);
+  const { diagnosis, affected } = diagnosed;
+  const broker = list.value?.brokers.find((b) => String(b.broker) === id);
+  const detail = broker?.detail;
+  const facts = [...(diagnosis?.hosts ?? []), broker && (broker.rack === null ? "no rack" : `rack: ${broker.rack}`)];
+  return (
+    <>
+      <Title text={`Broker ${named(id)}`}>
+        <SubjectBadge {...diagnosed} />
+        <span class="dim standing">{shown(facts.filter(Boolean).join(" · "))}</span>
+      </Title>
+      {/* The diagnosis says why the list lacks an ID. It fails for all brokers on an earlier release. */}
+      <Answered answer={list.value && !broker ? { ...list, value: diagnosis && list.value, error: diagnosed.error } : list}>
+        {() => (
+          <>
+            <SubjectAnswer {...diagnosed} figures={detail ? figuresOf(detail, broker.fenced) : []} />
+            {broker && <Restart broker={broker.broker} />}
+            {diagnosis && (
+              <Timeline
+                subject={{
+                  groups: affected?.groups ?? [],
+                  incidents: diagnosis.incidents,
+                  plots: diagnosis.diskHistory ? [diskPlot(diagnosis.diskHistory)] : [],
+                }}
+              >
+                {() => null}
+              </Timeline>
+            )}
+            {detail && (
+              <div class="cards halves">
+                <Replicas {...detail} />
+                <Disks {...detail} />
+              </div>
+            )}
+            {diagnosis && (
+              <div class="card folds">
+                <SubjectFolds {...diagnosis} />
+              </div>
+            )}
+          </>
+        )}
+      </Answered>
+    </>
+  );
+}
+
+const figuresOf = (d: api.BrokerDetail, isDown: boolean): Figure[] => [
+  { label: "Leaders", value: number(d.leaders) },
+  { label: "Replicas", value: number(d.replicas) },
+  { label: isDown && d.disks.length ? "Disk used (last known)" : "Disk used", value: describeFullest(d.disks) },
+];
+
+function Restart({ broker }: { broker: number }) {
+  const safety = useRestartSafety(broker);
+  if (!safety)
+    return (
+      <p role="status" class="card dim">
+        Loading…
+      </p>
+    );
+  return (
+    <SafetyPanel question={`Can I restart broker ${broker}?`} safety={safety}>
+      <a href={restartHref(broker)}>View all checks, and the cost</a>
+      <a href={href("cluster")}>Compare with the other brokers</a>
+    </SafetyPanel>
+  );
+}
+
+const Replicas = (d: api.BrokerDetail) => (
+  <Card title="Replicas and leaders">
+    <dl>
+      <dt>Replicas</dt>
+      <dd>{number(d.replicas)}</dd>
+      <dt>Out of sync</dt>
+      <dd>{number(d.outOfSync)}</dd>
+      <dt>Current leaders</dt>
+      <dd>{number(d.leaders)}</dd>
+      <dt>Preferred leaders</dt>
+      <dd>{number(d.preferredLeaders)}</dd>
+    </dl>
+  </Card>
+);

@@ -38,9 +38,9 @@ test("the traffic is shown against its normal", async ({ page }) => {
   await page.goto("#/topic?name=orders&last=1h");
   const plot = page.getByRole("img", { name: /^Traffic over time/ });
   await pointAt(plot, 0.3);
-  await expect(plot.locator(".readout")).toHaveText(/^usual low (9\d|10\d)\sproduced (9\d|10\d)$/);
+  await expect(plot.locator(".readout")).toHaveText(/^hourly range 9\.9 to 103\susual low 103\sproduced 103$/);
   await pointAt(plot, 0.85);
-  await expect(plot.locator(".readout")).toHaveText(/^usual low (9\d|10\d)\sproduced (9\.\d|10)$/);
+  await expect(plot.locator(".readout")).toHaveText(/usual low 103\sproduced 9\.9$/);
 });
 
 test("no history is drawn where the server has none", async ({ page }) => {

@@ -82,14 +82,14 @@ function figuresOf(traffic?: api.TopicTraffic, history?: api.TrafficHistory, mea
 function trafficPlot({ minutes, hours, usual }: api.TrafficHistory, isMeasured: boolean): Plot {
   const steps = (all: api.RateRange[]) =>
     all.map((r) => ({ from: Date.parse(r.from), to: Date.parse(r.until), low: r.low, value: r.high }));
-  // The hours take over where the minutes end.
+  // An hour that overlaps the minutes is drawn in full, because its range may stem from any part of it.
   const recent = steps(minutes);
-  const earlier = steps(hours).map((s) => ({ ...s, to: Math.min(s.to, recent[0]?.from ?? Infinity) }));
+  const earlier = steps(hours).filter((s) => s.from + minute <= (recent[0]?.from ?? Infinity));
   return {
     name: "Traffic",
     what: "messages/s",
     series: [
-      { kind: "range", name: "hourly range", steps: earlier.filter((s) => s.to - s.from >= minute) },
+      { kind: "range", name: "hourly range", steps: earlier },
       { kind: "reference", name: "usual low", steps: steps(usual) },
       { kind: "value", name: "produced", steps: recent },
     ],

@@ -23,6 +23,8 @@ type brokerStop struct {
 	// isControlled is set if the broker requested the shutdown, and hadImpact if partitions became unavailable.
 	isControlled bool
 	hadImpact    bool
+	// lostLeader is set if a partition went offline.
+	lostLeader bool
 	// starts counts the processes that have registered during the outage, and startedAt is when the last one did.
 	starts    int
 	startedAt int64
@@ -58,6 +60,7 @@ func brokerStopsSince(entries iter.Seq[*history.Entry], since int64) (all []brok
 				continue
 			}
 			all[at].hadImpact = all[at].hadImpact || c.Leaderless+c.BelowMinISR > 0
+			all[at].lostLeader = all[at].lostLeader || c.Leaderless > 0
 			switch c.Kind {
 			case delta.BrokerRestarted:
 				all[at].starts++
@@ -159,6 +162,12 @@ func (e episode) restartsAfterFailures() int {
 		}
 	}
 	return n
+}
+
+// provesCrash reports whether an outage cannot have been a graceful restart. A broker that leads no partition, as in the minutes after
+// a restart, shuts down with the same record as a crash (BrokerHeartbeatManager.calculateNextBrokerState).
+func (e episode) provesCrash() bool {
+	return slices.ContainsFunc(e, func(s brokerStop) bool { return s.starts > 1 || !s.isControlled && s.lostLeader })
 }
 
 // isRecurring reports whether the broker keeps failing at the given time. One that is running does until it has lasted twice as

@@ -17,7 +17,7 @@ var brokerFlapping = define(rule{
 	Was:   "kept failing{for}",
 	Check: (*diagnosis).checkBrokerFlapping,
 	Manual: manual{
-		Meaning:  "A broker is in a crash loop, or keeps freezing. It is sent as `brokerDown`.",
+		Meaning:  "A broker keeps crashing, restarting or freezing. It is sent as `brokerDown`.",
 		Evidence: "It has gone down three times, at most 10 min apart and not in a rolling restart.",
 		Confirm:  "`kraftside history` shows its outages.",
 		Fix:      "Find out why it fails. Another restart does not help.",
@@ -57,9 +57,12 @@ func (d *diagnosis) checkBrokerFlapping() {
 		text.Summary = d.subject.Title() + " has kept being restarted" + d.lasting(&f) + ", with " + humanize.Count(len(e), "controlled shutdown")
 		text.Remedy = "Find out what stops it, such as a failing liveness probe."
 	case e.restartsAfterFailures() >= minRecurrences-1:
-		f.clause = d.subject.String() + " is in a crash loop"
-		text.Summary = d.subject.Title() + " has been in a crash loop" + d.lasting(&f) + ", with at least " +
-			humanize.Count(e.restartsAfterFailures(), "restart")
+		is, hasBeen := " keeps restarting", " has kept restarting"
+		if e.provesCrash() {
+			is, hasBeen = " is in a crash loop", " has been in a crash loop"
+		}
+		f.clause = d.subject.String() + is
+		text.Summary = d.subject.Title() + hasBeen + d.lasting(&f) + ", with at least " + humanize.Count(e.restartsAfterFailures(), "restart")
 		text.Remedy = "Read the end of the log of its last run, and check whether it was killed for lack of memory."
 	case e[0].isPolled || e.starts() > 0:
 		f.clause = d.subject.String() + " keeps going down"

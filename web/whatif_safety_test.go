@@ -113,6 +113,10 @@ func TestSafety(t *testing.T) {
 		"a restart at min.insync.replicas": {plan: restart, isr: "1,2", verdict: "unsafe", check: "availability", reason: "This affects orders-0."},
 		"a restart that leaves one copy":   {plan: restart, isr: "1,2", minISR: "1", verdict: "unsafe", check: "redundancy"},
 		"a restart of the lagging replica": {plan: `[{"kind":"restartBroker","broker":3}]`, isr: "1,2", verdict: "safe"},
+		"a restart of a broker that is down": {
+			plan: `[{"kind":"restartBroker","broker":4}]`, records: []string{fmt.Sprintf(fenced, 4)},
+			verdict: "safe", reason: "Broker 4 is already down. The change causes no further outage",
+		},
 		"a restart with hidden topics": {
 			plan: restart, verdict: "unknown", check: "data",
 			change: func(s *scenario) {

@@ -28,8 +28,8 @@ type Safety struct {
 
 // SafetyCheck is one result on which a verdict rests.
 type SafetyCheck struct {
-	// Name is "availability", "quorum", "messages", "writes", "applications", "disks", "redundancy", "problems" or "data". Later
-	// releases may add names.
+	// Name is "availability", "quorum", "messages", "writes", "applications", "disks", "redundancy", "problems", "brokers" or "data".
+	// Later releases may add names.
 	Name string `json:"name"`
 	// Verdict is as in [Safety.Verdict].
 	Verdict string `json:"verdict"`

@@ -40,7 +40,7 @@ func (c *Cluster) Check(simulated *whatif.Plan, changes []whatif.Change) []api.S
 	}
 	p := plan(changes)
 	all := slices.Concat(c.problems(p), c.voters(p), c.roll(p), c.newPartitions(p), lastCopies(simulated, p), c.competingCopies(p),
-		directoryMoves(c.Image, p))
+		directoryMoves(c.Image, p), c.alreadyDown(p))
 	if !c.IsCurrent {
 		all = append(all, outdated)
 	}
@@ -55,6 +55,16 @@ func (p plan) stopped(m *image.MetadataImage) (ids []kafka.NodeID) {
 		}
 	}
 	return ids
+}
+
+// alreadyDown names a broker that the plan stops although it is not running. Its partitions may be offline, which is not due to the plan.
+func (c *Cluster) alreadyDown(p plan) []check {
+	for _, change := range p {
+		if stopsBroker(change) && slices.Contains(c.Health.Down, *change.Broker) {
+			return []check{safe(brokers, fmt.Sprintf("broker %d is already down", *change.Broker))}
+		}
+	}
+	return nil
 }
 
 // blockingKinds are the findings during which the controllers cannot move a leader, or apply any other change.

@@ -31,13 +31,14 @@ const (
 	disks        = "disks"
 	redundancy   = "redundancy"
 	problems     = "problems"
+	brokers      = "brokers"
 	data         = "data"
 )
 
 // These orders decide which check gives the reason.
 var (
 	verdictOrder = []string{Unsafe, Unknown, Safe}
-	nameOrder    = []string{messages, quorum, availability, writes, applications, disks, redundancy, problems, data}
+	nameOrder    = []string{messages, quorum, availability, writes, applications, disks, redundancy, problems, brokers, data}
 )
 
 type check = api.SafetyCheck
@@ -191,6 +192,9 @@ func withoutContradicted(all []check) (kept []check) {
 
 func (f *Facts) reassurance() string {
 	text := "The change causes no outage, and loses no unconsumed message"
+	if at := slices.IndexFunc(f.Checked, func(c check) bool { return c.Name == brokers }); at >= 0 {
+		text = f.Checked[at].Text + " The change causes no further outage, and loses no unconsumed message"
+	}
 	stops := 0
 	for _, c := range f.Changes {
 		if stopsBroker(c) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kraftside/kraftside/history"
@@ -35,8 +36,10 @@ type RecentChange struct {
 	Summary string `json:"summary"`
 	// More is the number of other differences.
 	More int `json:"moreChanges"`
-	// OtherSummaries describes up to two significant ones among the other differences. It is absent for a burst.
-	OtherSummaries []string `json:"otherSummaries,omitempty"`
+	// MoreSummary describes up to two significant ones among the other differences. It is absent for a burst.
+	MoreSummary string `json:"moreSummary,omitempty"`
+	// MoreSummarized is the number of differences that [RecentChange.MoreSummary] describes.
+	MoreSummarized int `json:"moreSummarized,omitempty"`
 	// Groups is the number of groups that rebalanced as a result.
 	Groups int `json:"groups"`
 	// Burst is present if the change stands for many similar ones. The other fields then describe the newest, except that
@@ -119,7 +122,8 @@ func NewRecentChanges(v *pipeline.View) []RecentChange {
 		if len(b) > 1 {
 			c.Burst = &ChangeBurst{Kind: string(e.Changes[0].Kind), Since: Time(b.Since()), TopicPattern: b.TopicPattern()}
 		} else {
-			c.OtherSummaries = e.OtherSummaries()
+			others := e.OtherSummaries()
+			c.MoreSummary, c.MoreSummarized = strings.Join(others, "; "), len(others)
 		}
 		list = append(list, c)
 	}

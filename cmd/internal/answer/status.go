@@ -365,8 +365,11 @@ func (a *Status) recent(t *display.Text) {
 		if c.Timestamp < hourAgo && !t.Wide {
 			continue
 		}
-		text := humanize.Escape(strings.Join(append([]string{c.Summary}, c.OtherSummaries...), "; "))
-		if more := c.More - len(c.OtherSummaries); more > 0 {
+		text := humanize.Escape(c.Summary)
+		if c.MoreSummary != "" {
+			text += "; " + humanize.Escape(c.MoreSummary)
+		}
+		if more := c.More - c.MoreSummarized; more > 0 {
 			text += ", and " + humanize.Count(more, "more change")
 		}
 		if c.Burst != nil {

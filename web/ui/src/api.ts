@@ -1199,7 +1199,8 @@ export interface RecentChange {
   polled?: Polled;
   summary: string;
   moreChanges: number;
-  otherSummaries?: Array<string>;
+  moreSummary?: string;
+  moreSummarized?: number;
   groups: number;
   burst?: ChangeBurst;
 }

@@ -82,7 +82,7 @@ var named = map[string]struct {
 	then string
 }{
 	"GROUP": {groupNames, ""}, "TOPIC": {topicNames, ""}, "TOPIC=COUNT": {topicNames, "="},
-	"BROKER": {brokerNames, ""}, "BROKER=RACK": {brokerNames, "="},
+	"BROKER": {brokerNames, ""}, "BROKER=RACK": {brokerNames, "="}, "N=BROKER": {brokersAfterKey, ""},
 }
 
 // completeNames registers completion for the flags of c that take a group, topic or broker.
@@ -146,7 +146,7 @@ func (s *source) complete(kind names, typed, then string) ([]string, cobra.Shell
 	}
 	var offered []string
 	for _, name := range all {
-		if plainName.MatchString(name) && strings.HasPrefix(name, typed) {
+		if plainName.MatchString(numberKey.ReplaceAllString(name, "")) && strings.HasPrefix(name, typed) {
 			offered = append(offered, name+then)
 		}
 	}
@@ -177,6 +177,21 @@ func topicNames(ctx context.Context, a querier, _ string) (all []string, err err
 		all = append(all, t.Name)
 	}
 	return all, nil
+}
+
+var numberKey = regexp.MustCompile(`^\d+=`)
+
+// brokersAfterKey completes N=BROKER, once N= has been typed.
+func brokersAfterKey(ctx context.Context, a querier, typed string) (all []string, err error) {
+	key := numberKey.FindString(typed)
+	if key == "" {
+		return nil, nil
+	}
+	ids, err := brokerNames(ctx, a, typed)
+	for _, id := range ids {
+		all = append(all, key+id)
+	}
+	return all, err
 }
 
 func brokerNames(ctx context.Context, a querier, _ string) (all []string, err error) {

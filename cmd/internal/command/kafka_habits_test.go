@@ -102,6 +102,8 @@ func TestWordsOfTheOutputAreAccepted(t *testing.T) {
 	for flag, want := range map[string]string{"--broker": "1\n2\n3\n", "--topic": "orders\n"} {
 		assert.Contains(t, runArgs(slices.Concat([]string{"__complete", "explain"}, files, []string{flag, ""})).stdout, want)
 	}
+	moves := runArgs(slices.Concat([]string{"__complete", "whatif"}, files, []string{"--move-coordinator", "7="}))
+	assert.Contains(t, moves.stdout, "7=1\n7=2\n7=3\n")
 }
 
 func TestZooKeeperLogDirectory(t *testing.T) {

@@ -14,7 +14,7 @@ func TestSearchLeadsWithTheRightTopic(t *testing.T) {
 	for query, want := range map[string]string{
 		"acl": "permissions", "ACLs": "permissions", "slack": "notifications", "msk": "secured-clusters", "kip-1101": "hashes",
 		"KIP 1101": "hashes", "kip1101": "hashes", "confluentcloud": "access-levels", "kerberos": "secured-clusters",
-		"ssl": "secured-clusters", "flink": "frameworks", "jaeger": "traces",
+		"ssl": "secured-clusters", "mtls": "secured-clusters", "flink": "frameworks", "jaeger": "traces",
 	} {
 		found := search([]string{query})
 		if assert.NotEmpty(t, found, query) {

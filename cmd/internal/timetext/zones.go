@@ -66,11 +66,20 @@ func (f fields) location(local time.Time) (zone *time.Location, region string, e
 		return nil, "", fmt.Errorf("time zone %s is ambiguous: it is used in %s; specify the offset instead", f.zone, places)
 	}
 	if name := cmp.Or(allYear[f.zone], f.zone); strings.Contains(name, "/") {
-		if zone, err = time.LoadLocation(name); err == nil {
-			return zone, "", nil
+		for _, spelling := range []string{name, capitalized(name)} {
+			if zone, err = time.LoadLocation(spelling); err == nil {
+				return zone, "", nil
+			}
 		}
 	}
 	return nil, "", fmt.Errorf("unknown time zone %s; use UTC or an offset such as +02:00", f.zone)
+}
+
+var zoneWord = regexp.MustCompile(`[A-Za-z]+`)
+
+// capitalized spells a zone as nearly all IANA names are, such as America/New_York.
+func capitalized(name string) string {
+	return zoneWord.ReplaceAllStringFunc(name, func(word string) string { return strings.ToUpper(word[:1]) + strings.ToLower(word[1:]) })
 }
 
 var offsetParts = regexp.MustCompile(`^([+-])(\d\d??):?(\d\d)?$`)

@@ -311,7 +311,7 @@ func (s *commandStage) testDescribeProducers(t *testing.T) {
 	require.Contains(t, s.do(t, kafkacmd.DescribeProducers(kafka.OffsetsTopic, 0)), "CurrentTransactionStartOffset")
 }
 
-// testShowMessages passes an application's own properties, with which the tool must not commit an offset.
+// testShowMessages also passes an application's own properties, with which the tool must not commit an offset.
 func (s *commandStage) testShowMessages(t *testing.T) {
 	var offset int64
 	for _, value := range []string{"before", "poison", "after"} {
@@ -319,15 +319,18 @@ func (s *commandStage) testShowMessages(t *testing.T) {
 		require.NoError(t, s.client.ProduceSync(within(t), record).FirstErr())
 		offset = record.Offset - 1
 	}
+	show := kafkacmd.ShowMessages("-retired", 1, offset, 1)
+	output := s.do(t, show)
+	require.Regexp(t, `(?m)^poison$`, output)
+	require.NotRegexp(t, `(?m)^(before|after)$`, output)
+
 	properties, err := os.ReadFile(filepath.Join(s.Dir, s.to.ConfigFile))
 	require.NoError(t, err)
 	to := kafkacmd.Connection{Bootstrap: s.to.Bootstrap, ConfigFile: "application.properties"}
 	properties = append(properties, "group.id=shop\nenable.auto.commit=true\n"...)
 	require.NoError(t, os.WriteFile(filepath.Join(s.Dir, to.ConfigFile), properties, 0o600))
-
-	output := s.Run(t, kafkacmd.ShowMessages("-retired", 1, offset, 1).Line(to))
-	require.Regexp(t, `(?m)^poison$`, output)
-	require.NotRegexp(t, `(?m)^(before|after)$`, output)
+	_, err = s.Try(t, show.Line(to))
+	require.ErrorContains(t, err, "Options group and partition cannot be specified together")
 	committed, _ := s.admin.FetchOffsets(within(t), "shop") // newer brokers report that the group does not exist
 	require.Empty(t, committed)
 }

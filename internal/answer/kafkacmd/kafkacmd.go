@@ -164,8 +164,8 @@ func DescribeProducers(topic string, partition int32) Command {
 	return Command{tool: "kafka-transactions.sh", args: fmt.Sprintf("describe-producers %s --partition %d", option("topic", topic), partition)}
 }
 
-// ShowMessages prints a number of messages from an offset on. It turns off commits, because the reader's client properties may have
-// the group.id of the application, whose messages it would then skip.
+// ShowMessages prints a number of messages from an offset on. It commits nothing, whatever the reader's client properties say. If
+// they have a group.id, the tool refuses to run (ConsoleConsumerOptions).
 func ShowMessages(topic string, partition int32, offset int64, count int) Command {
 	return Command{
 		tool: "kafka-console-consumer.sh", configFlag: "consumer.config",

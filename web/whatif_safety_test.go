@@ -17,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -39,7 +40,7 @@ type safetyCase struct {
 
 func (c safetyCase) predict(t *testing.T) api.Whatif[api.Prediction] {
 	s := manySidecars(t, 4, func(id kafka.NodeID, o *Options) {
-		o.AccessLevel = func() *api.Access { return &api.Access{ZooKeeper: true} } // TestVoterLag covers the quorum
+		o.AccessLevel = func() *api.Access { return &api.Access{ZooKeeper: true} } // withVoters adds a quorum
 		o.PartitionSizes = func(_ context.Context, v *pipeline.View, partitions []lag.Partition) (map[lag.Partition]int64, string) {
 			sizes := make(map[lag.Partition]int64)
 			var state image.Partition
@@ -97,6 +98,14 @@ func respondWith(broker kafka.NodeID, status int, body string) func(*scenario) {
 	}
 }
 
+// withVoters makes brokers 1 to 3 the voters, all of which have just fetched.
+func withVoters(s *scenario) {
+	s.each(func(c *sidecar) {
+		c.server.o.AccessLevel = nil
+		c.SetReplication([]metadatalog.Replication{{Voter: 1}, {Voter: 2}, {Voter: 3}})
+	})
+}
+
 func TestSafety(t *testing.T) {
 	const (
 		restart = `[{"kind":"restartBroker","broker":1}]`
@@ -126,6 +135,11 @@ func TestSafety(t *testing.T) {
 		"a restart with unknown voters": {
 			plan: restart, verdict: "unknown", check: "quorum",
 			change: func(s *scenario) { s.each(func(c *sidecar) { c.server.o.AccessLevel = nil }) },
+		},
+		"a restart while all voters run": {plan: restart, change: withVoters, verdict: "safe"},
+		"a restart just after a voter's exit": {
+			plan: restart, minISR: "1", records: []string{fmt.Sprintf(fenced, 3)}, change: withVoters,
+			verdict: "unknown", check: "quorum", reason: "depends on controller 3, whose broker is down",
 		},
 		"a restart after that of the lagging replica": {
 			plan: `[{"kind":"restartBroker","broker":3},{"kind":"restartBroker","broker":1}]`, isr: "1,2", minISR: "1", verdict: "safe",

@@ -122,7 +122,32 @@ func (c *Cluster) voters(p plan) []check {
 		return []check{unknown(quorum, "the voters of the controller quorum are not known, and a broker may be one of them",
 			"check them with kafka-metadata-quorum.sh describe --replication")}
 	}
+	if voter, isNeeded := c.neededFencedVoter(p); isNeeded {
+		return []check{unknown(quorum, fmt.Sprintf("the quorum's majority depends on controller %d, whose broker is down. That process may be "+
+			"exiting", voter), fmt.Sprintf("wait until broker %d is running", voter))}
+	}
 	return []check{safe(quorum, "the controller quorum keeps its majority")}
+}
+
+// neededFencedVoter returns a combined node that counts as up although its broker is fenced, if the plan needs such votes. A process
+// that has just exited has fetched as recently as one that is starting.
+func (c *Cluster) neededFencedVoter(p plan) (voter kafka.NodeID, isNeeded bool) {
+	var fenced []kafka.NodeID
+	running, stopped, stopsVoter := 0, p.stopped(c.Image), false
+	for _, v := range c.Quorum.Voters {
+		switch {
+		case v.State != health.VoterUp:
+		case v.Combined && slices.Contains(c.Health.Down, v.ID):
+			fenced = append(fenced, v.ID)
+		default:
+			running++
+			stopsVoter = stopsVoter || v.Combined && slices.Contains(stopped, v.ID)
+		}
+	}
+	if len(fenced) == 0 || !stopsVoter || running-1 >= c.Quorum.Majority() {
+		return kafka.NoNode, false
+	}
+	return fenced[0], true
 }
 
 // roll checks each restart of an upgrade, whose simulation covers only the groups.

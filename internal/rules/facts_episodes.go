@@ -200,6 +200,8 @@ type PastOutage struct {
 	Brokers []kafka.NodeID
 	// Began is when the first of them failed, and Back when the last returned, or 0 if one is still down.
 	Began, Back int64
+	// HasCrash is set if one of them stopped without a controlled shutdown.
+	HasCrash bool
 }
 
 // OutageAcross returns the outage of the brokers that were down, or failing repeatedly, from one time until another.
@@ -213,7 +215,7 @@ func OutageAcross(entries iter.Seq[*history.Entry], from, until int64) (o PastOu
 		}
 		latest[s.broker] = s
 		if began[s.broker] <= from && (s.back == 0 || s.back >= until) {
-			failedAt[s.broker] = began[s.broker]
+			failedAt[s.broker], o.HasCrash = began[s.broker], o.HasCrash || s.isCrash
 			o.Back, isOver = max(o.Back, s.back), isOver && s.back != 0
 		}
 	}

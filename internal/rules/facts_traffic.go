@@ -106,7 +106,7 @@ func (d *diagnosis) judgeTraffic(s *traffic.Status) *trafficProblem {
 	}
 	objective := p.settings.MaxSilence.Milliseconds()
 	switch {
-	case p.cause != nil && p.cause.isRecorded && !p.cause.onlySlows:
+	case p.isCutOff():
 		p.severity, p.dueAt = Critical, p.since
 	case objective > 0 && s.Silence() >= objective:
 		p.severity, p.dueAt = Critical, p.since+objective
@@ -122,6 +122,11 @@ func (d *diagnosis) judgeTraffic(s *traffic.Status) *trafficProblem {
 		p.sharing += p.cause.name
 	}
 	return new(p)
+}
+
+// isCutOff reports whether a recorded change has stopped the topic's writes.
+func (p *trafficProblem) isCutOff() bool {
+	return p.kind == topicSilent && p.cause != nil && p.cause.isRecorded && !p.cause.onlySlows
 }
 
 // judgeShift reports whether the topic's rate or spread has shifted. A recorded cause makes one window enough.

@@ -11,7 +11,7 @@ var clusterHypotheses = []hypothesis{{
 	// outlive their session may still read the group. If access has been restored, the members must have left. Any other loss of
 	// WRITE is a suspect.
 	Name: "accessRevoked", Title: "an ACL change", Symptoms: disrupting, Place: inCluster, Frequency: occasional,
-	Requires: questions{accessLost}, Event: accessLost, Logs: "authorization errors", Reported: denialConfirmed,
+	Requires: questions{accessLost}, Event: accessLost, Logs: "authorization errors", Reported: denialConfirmed, Blocks: true,
 }, {
 	// Since the problem began, the broker's log shows a denied request for the group, or for an affected topic from a member's
 	// host, and the group has not advanced there since.
@@ -28,7 +28,7 @@ var clusterHypotheses = []hypothesis{{
 	// and no member has joined since. A change alone is a suspect, because operators rewrite the same password with a new salt.
 	// Open connections keep working, so it may be days old.
 	Name: "credentialChanged", Title: "a SCRAM credential change", Symptoms: stopping, Place: inCluster,
-	Requires: questions{mayBeDisconnected, credentialChanged}, Event: credentialInvalid, Logs: "authentication errors",
+	Requires: questions{mayBeDisconnected, credentialChanged}, Event: credentialInvalid, Logs: "authentication errors", Blocks: true,
 	Fix: "Give the application valid credentials, or restore the user's SCRAM credential.",
 }, {
 	// When the problem began, the members' effective consumer_byte_rate or request_percentage fell, by Kafka's precedence of

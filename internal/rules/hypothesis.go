@@ -57,6 +57,8 @@ type hypothesis struct {
 	InPods bool
 	// OnlyStopped is set if the cause says no more than that a process has stopped, so that the pods can say why.
 	OnlyStopped bool
+	// Blocks is set if the cause is a recorded change that stops a group until someone undoes it, so that waiting is pointless.
+	Blocks bool
 
 	// Logs is what the client's log would show, as a noun phrase. Check is any other way to confirm the cause, as sentences.
 	// One of them is set. See inquiry.fill for the placeholders.

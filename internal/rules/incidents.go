@@ -182,7 +182,10 @@ func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
 		s.Summary += ". " + f.addendum.Summary
 	}
 	if s.IsProblem() {
-		s.OpensAfter = d.opensAfter(f)
+		s.OpensAfter, s.Pending = d.opensAfter(f), d.pendingFor(f)
+		if s.Pending > 0 { // an alert has an incident
+			s.OpensAfter = min(s.OpensAfter, s.Pending)
+		}
 	}
 	s.SharedID, s.Brokers, s.Groups, s.MoreGroups = f.sharedID, f.Brokers, f.Groups, f.MoreGroups
 	s.Impact.Groups, s.Impact.Partitions = len(f.Groups), f.numPartitions

@@ -74,6 +74,14 @@ func (d *diagnosis) inquire(f *Finding) *inquiry {
 // probeCause returns the leading cause for a finding of the running rule, or "". A cause is evidence of a fault. Unlike
 // findCauses, it runs in every scrape, so it compares other groups only if that is requested.
 func (d *diagnosis) probeCause(f Finding, withNeighbors bool) string {
+	if lead := d.probe(f, withNeighbors); lead != nil {
+		return lead.Name
+	}
+	return ""
+}
+
+// probe is like probeCause, but returns the judgment, or nil.
+func (d *diagnosis) probe(f Finding, withNeighbors bool) *judgment {
 	probe, around := *d, *d.surroundings
 	around.brokerLog, around.client, around.pods = nil, nil, nil // a line can be forged, so it must not raise a severity
 	around.distrustsLogs = true
@@ -81,10 +89,7 @@ func (d *diagnosis) probeCause(f Finding, withNeighbors bool) string {
 		around.neighbors = newNeighbors
 	}
 	f.Kind, f.rule = d.rule.Kind, d.rule
-	if lead := leader(probe.inquire(&f).judgeAll()); lead != nil {
-		return lead.Name
-	}
-	return ""
+	return leader(probe.inquire(&f).judgeAll())
 }
 
 // locate sets q.affected and q.healthy.

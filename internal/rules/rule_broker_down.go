@@ -31,6 +31,9 @@ func (d *diagnosis) checkBrokerDown() {
 	f := Finding{Severity: severityOfOutage(&outage), Since: stop.Latest, SinceIsBound: !stop.IsExact}
 	f.clause = d.subject.String() + " is down"
 	f.numPartitions = outage.UnderMinISR.Count
+	if stop.wasFailure() {
+		f.pending = OutagePending
+	}
 	f.reach = reach{
 		partition: func(_ string, p *image.Partition) bool { return health.Lacks(p, id) },
 		finding:   func(effect *Finding) bool { return d.isEffectOf(&outage, effect) },

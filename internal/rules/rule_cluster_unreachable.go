@@ -32,7 +32,7 @@ func (d *diagnosis) checkClusterUnreachable() {
 		return
 	}
 	f := Finding{Severity: Critical, Since: d.firstOccurrence(d.firstCriticalFailure(s)), SinceIsBound: true, Brokers: s.failing}
-	f.clause = "no broker responds"
+	f.clause, f.pending = "no broker responds", d.pendingWithoutBrokers(s.failing)
 	f.reach.victim = func(*pipeline.Group) bool { return true }
 	f.reach.finding = isOfKind(
 		"brokersDown", "brokerDown", brokerFlapping, brokerUnresponsive, offlinePartitions, underMinISRPartitions, underReplicated)

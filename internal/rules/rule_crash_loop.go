@@ -63,6 +63,9 @@ func (d *diagnosis) checkCrashLoop() {
 			continue
 		}
 		loop.HasBacklog = loop.HasBacklog || state == lag.Stalled
+		if state == lag.Stalled && keepsLosingNewMembers(o, since) && d.isSteadyIn(o.Topic) {
+			f.pending = crashLoopPending
+		}
 		looping.add(o.Topic, o.Partition)
 		loop.At = append(loop.At, wording.Position{Topic: o.Topic, Partition: o.Partition, Offset: o.Offset})
 		loop.Departures, f.Since = max(loop.Departures, len(since)), max(f.Since, o.UnchangedSince)
@@ -87,6 +90,18 @@ func (d *diagnosis) checkCrashLoop() {
 	}
 	d.add(f, describeCrashLoop(d.ID, loop))
 	d.distrustPace()
+}
+
+// keepsLosingNewMembers reports whether several owners have both joined and left since a partition's last commit. A deployment removes
+// only members that predate it.
+func keepsLosingNewMembers(o *groups.CommittedOffset, since []ownerDeparture) bool {
+	newMembers := 0
+	for _, left := range since {
+		if left.joinedAt > o.UnchangedSince {
+			newMembers++
+		}
+	}
+	return newMembers >= crashLoopDepartures-1
 }
 
 // distrustPace marks the partitions with old messages as behind. Members that run only between crashes commit at regular intervals,

@@ -1,7 +1,11 @@
 package rules
 
 import (
+	"fmt"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/wording"
@@ -61,4 +65,31 @@ func TestCrashLoop(t *testing.T) {
 		describeCrashLoop("g", crashLoop{At: samplePositions, Departures: 3, HasBacklog: true}),
 		describeCrashLoop("g", crashLoop{At: []wording.Position{{Topic: "orders", Offset: -1}}, Departures: 3, HasMessages: true}),
 	)
+}
+
+func TestOnlyACrashLoopOfNewMembersIsSentEarly(t *testing.T) {
+	for name, c := range map[string]struct {
+		// newMembers is the number of the three departed owners that joined during the stall.
+		newMembers int
+		ranFor     int64
+		want       int64
+	}{
+		"restarted members fail again": {2, hour, crashLoopPending},
+		"a deployment":                 {0, hour, 0},
+		"a deployment and a rollback":  {1, hour, 0},
+		"a group without a habit":      {2, minute, 0},
+	} {
+		d := healthy(newCluster(t))
+		d.baseline = runningFor(c.ranFor, 5*second)
+		d.stall(0, 9, minute)
+		d.depart("a", "a", "a")
+		for i, r := range d.rebalances[:c.newMembers] {
+			r.Members[0].MemberID = fmt.Sprint("new-", i)
+			earlier := d.rebalances[i+1]
+			earlier.Members = append(earlier.Members, rebalance.Member{MemberID: r.Members[0].MemberID, Joined: true})
+		}
+		d.run()
+		require.Equal(t, Kind("crashLoop"), d.Findings[0].Kind, name)
+		assert.Equal(t, c.want, d.pendingFor(&d.Findings[0]), name)
+	}
 }

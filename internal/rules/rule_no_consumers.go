@@ -48,6 +48,7 @@ func (d *diagnosis) checkNoConsumers() {
 			}
 		}
 	}
+	d.escalateIfBlocked(&f, &s)
 	isExpected := !d.lag.Dormant || d.objective() > 0 && s.overdueBy < baseline.RetiredAfter && !d.isDisposable()
 	hasMissedCommits := f.isOnlyAbout(func(topic string) bool {
 		usual := int64(d.baseline.Rhythm(topic).Usual)

@@ -215,6 +215,9 @@ func (p *trafficProblem) describeNormal() string {
 // addTrafficFinding adds what all findings about traffic have in common: the cause, the other topics and the consumers.
 func (d *diagnosis) addTrafficFinding(p *trafficProblem, f Finding, text findingText) {
 	f.Severity, f.Since = p.severity, p.since
+	if p.isCutOff() {
+		f.pending = silencePending
+	}
 	if p.first != p {
 		f.ExplainedBy = subject.Finding{Subject: subject.OfTopic(p.first.Topic), Kind: string(p.kind)}
 	}

@@ -90,6 +90,9 @@ type Symptom struct {
 	// OpensAfter is how long the condition must last to be an incident, because the finding itself shows no impact. It may be
 	// Never.
 	OpensAfter int64
+	// Pending is how long the symptom must be observed without a break to be sent, if no routine event can explain it. It is 0
+	// if it must last for notify.for.
+	Pending int64
 
 	// Log.Observe sets these. Incident is the open incident that the symptom belongs to, or nil. IsAftermath is set for a warning
 	// that remains of an incident that has ended.

@@ -76,7 +76,20 @@ type Notifier struct {
 // candidate is a problem whose alert does not fire yet.
 type candidate struct {
 	firstSeen, lastSeen time.Time
-	suppressed          bool // counted as exceeding maxAlerts
+	// pendingSince is the first of the consecutive updates in which the alert has had Pending, or zero.
+	pendingSince time.Time
+	suppressed   bool // counted as exceeding maxAlerts
+}
+
+// see records that an update has the alert. previous is the time of the update before.
+func (c *candidate) see(a *Alert, now, previous time.Time) {
+	switch {
+	case a.Pending == 0:
+		c.pendingSince = time.Time{}
+	case c.pendingSince.IsZero() || c.lastSeen.Before(previous):
+		c.pendingSince = now
+	}
+	c.lastSeen = now
 }
 
 // firingAlert is an alert that fires, with the state of its delivery.
@@ -180,7 +193,8 @@ func (n *Notifier) apply(active []Alert, statuses map[Key]Status, endings map[Ke
 		}
 		// The problem may have had no incident at first.
 		c := cmp.Or(n.pending[a.pendingKey()], n.pending[a.Key], &candidate{firstSeen: now})
-		if c.lastSeen, n.pending[a.pendingKey()] = now, c; n.start(a, c, now) {
+		c.see(&a, now, n.updatedAt)
+		if n.pending[a.pendingKey()] = c; n.start(a, c, now) {
 			delete(n.pending, a.pendingKey())
 			changed = true
 		}
@@ -224,7 +238,11 @@ func (n *Notifier) dueAt(a *Alert, c *candidate) time.Time {
 		return c.firstSeen
 	}
 	wait := max(n.o.Config.For, a.MinDuration)
-	return slices.MaxFunc([]time.Time{c.onset(a).Add(wait), c.firstSeen.Add(min(wait, confirmAfter))}, time.Time.Compare)
+	due := slices.MaxFunc([]time.Time{c.onset(a).Add(wait), c.firstSeen.Add(min(wait, confirmAfter))}, time.Time.Compare)
+	if a.Pending == 0 || c.pendingSince.IsZero() || n.o.Config.IsForExplicit {
+		return due
+	}
+	return slices.MinFunc([]time.Time{due, c.pendingSince.Add(a.Pending)}, time.Time.Compare)
 }
 
 // start makes the alert fire if its problem has lasted long enough, and reports whether it did.

@@ -249,6 +249,37 @@ func TestKnownStartShortensTheWait(t *testing.T) {
 	})
 }
 
+func TestPendingShortensTheWait(t *testing.T) {
+	certain, doubtful := stuck("g", "critical"), stuck("g", "critical")
+	certain.Pending = 15 * time.Second
+	for name, c := range map[string]struct {
+		// between is the active list of one update after the first two.
+		between       []Alert
+		isForExplicit bool
+		want          time.Duration
+	}{
+		"without a break":       {between: []Alert{certain}, want: 20 * time.Second},
+		"after a gap":           {want: 35 * time.Second},
+		"after a doubt":         {between: []Alert{doubtful}, want: 35 * time.Second},
+		"with an explicit wait": {between: []Alert{certain}, isForExplicit: true, want: 125 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(w *world) {
+				w.config.IsForExplicit = c.isForExplicit
+				began := time.Now()
+				w.active = []Alert{certain}
+				w.run(10 * time.Second)
+				w.active = c.between
+				w.run(5 * time.Second)
+				w.active = []Alert{certain}
+				w.run(3 * time.Minute)
+				require.Len(t, w.attempts, 1)
+				require.Equal(t, c.want, w.attempts[0].Sub(began))
+			})
+		})
+	}
+}
+
 func TestSeverityChanges(t *testing.T) {
 	simulate(t, func(w *world) {
 		for _, severity := range []string{"warning", "critical", "warning"} {

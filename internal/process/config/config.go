@@ -85,7 +85,7 @@ func Default() *Config {
 			MaxStaleness: 5 * time.Second},
 		Telemetry: Telemetry{SlowAfter: time.Minute, OTLP: OTLP{MaxAge: time.Hour}},
 		Notify: Notify{
-			Webhook: Webhook{Format: WebhookJSON, MaxPerHour: 60}, Severity: "critical", For: 2 * time.Minute,
+			Webhook: Webhook{Format: WebhookJSON, MaxPerHour: 60}, Severity: "critical", For: defaultFor,
 			Pause: 90 * time.Second,
 		},
 		Log: Log{Level: "info", Format: "text"},

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
 )
 
 // Notify configures notifications. They are off unless a receiver has a URL.
@@ -16,6 +18,8 @@ type Notify struct {
 	UIURL        string
 	Severity     string // the lowest severity of findings to send
 	For, Pause   time.Duration
+	// IsForExplicit is set if the user has set For, which then also applies to the findings that need less time.
+	IsForExplicit bool
 	// Include and Exclude are regular expressions for group IDs. An empty one is not applied.
 	Include, Exclude string
 }
@@ -67,12 +71,38 @@ func (n *Notify) settings() []setting {
 		{"ca-file", filePath(&n.CAFile), "PEM file of CA certificates to trust in addition to the system trust store"},
 		{"ui-url", endpoint(&n.UIURL), "URL of the web UI, for links; default: the address in http.listen"},
 		{"severity", choice(&n.Severity, "critical", "warning", "info"), "lowest severity of the findings to send"},
-		{"for", duration(&n.For), "how long a finding or a cluster problem must last before it is sent"},
+		{"for", notifyFor(n), "how long a problem must last before it is sent; auto is 2m, or less if no routine event can explain it"},
 		{"pause", duration(&n.Pause),
 			"send a rebalance or a deployment if it paused a partition, and left messages waiting, for longer than this; 0 sends none"},
 		{"groups.include", expression(&n.Include),
 			"send alerts only for groups whose ID matches this regular expression (RE2, unanchored)"},
 		{"groups.exclude", expression(&n.Exclude), "send no alerts for groups whose ID matches this regular expression"},
+	}
+}
+
+// defaultFor outlasts the restart of a broker or of a consumer.
+const defaultFor = 2 * time.Minute
+
+// notifyFor returns the setting for n.For and n.IsForExplicit.
+func notifyFor(n *Notify) value {
+	return &scalar[Notify]{
+		target: n, short: "DURATION", want: "auto, or a duration such as 90s or 5 min",
+		parse: func(s string) (Notify, bool) {
+			changed := *n
+			if strings.EqualFold(strings.TrimSpace(s), "auto") {
+				changed.For, changed.IsForExplicit = defaultFor, false
+				return changed, true
+			}
+			d, err := humanize.ParseDuration(s)
+			changed.For, changed.IsForExplicit = d, true
+			return changed, err == nil
+		},
+		format: func(n Notify) string {
+			if !n.IsForExplicit {
+				return "auto"
+			}
+			return durationText(n.For)
+		},
 	}
 }
 

@@ -173,10 +173,17 @@ func TestRepairedCrashLoopDoesNotPageAgain(t *testing.T) {
 func TestAlertsOfALostStateAreResolved(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after time.Duration // the outage before and after the state began
+		isForExplicit bool
 		want          int
-	}{"the outage was due": {5 * time.Minute, time.Minute, 1}, "it was not due yet": {time.Minute, 5 * time.Minute, 0}} {
+	}{
+		"the outage was due":        {time.Minute, time.Minute, false, 1},
+		"it was not due yet":        {10 * time.Second, 5 * time.Minute, false, 0},
+		"notify.for had passed":     {5 * time.Minute, time.Minute, true, 1},
+		"notify.for had not passed": {time.Minute, 5 * time.Minute, true, 0},
+	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(w *world) {
+				w.rules.Config.IsForExplicit = c.isForExplicit
 				w.Topic("orders", 10)
 				w.moveTo(2, "$10")
 				w.setRunning(2, "$10", false)

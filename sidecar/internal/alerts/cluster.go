@@ -71,6 +71,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom)
 		Answer: s.Current, Explain: "kraftside explain " + d.Subject.Arguments(),
 		URL: o.link("cluster", nil), ManualURL: findings.Kind(s.Kind).ManualURL(),
 		Since: timeOf(s.Since), MinDuration: time.Duration(min(alerting.After, s.OpensAfter)) * time.Millisecond,
+		Pending: time.Duration(s.Pending) * time.Millisecond,
 	}
 	if d.Subject.Kind == subject.Topic {
 		a.Topic, a.Labels = d.Subject.Name, o.GroupRules().ForTopic(d.Subject.Name).Labels

@@ -104,6 +104,7 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 		URL: o.link("group", url.Values{"id": {d.Group}}), ManualURL: findings.Kind(s.Kind).ManualURL(), Unchecked: d.NumUnchecked,
 		// notify.for counts from when the condition became a problem.
 		Since: timeOf(s.Since), MinDuration: o.Config.For + time.Duration(s.Grace)*time.Millisecond,
+		Pending: time.Duration(s.Pending) * time.Millisecond,
 	}
 	if open != nil {
 		a.Incident, a.Kind = open.ID, cmp.Or(firingKind, open.AlertKind, s.Kind)

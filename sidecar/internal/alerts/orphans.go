@@ -23,9 +23,14 @@ func (o *Observation) outageAcross(from, until int64) rules.PastOutage {
 	return rules.OutageAcross(o.view.Changes(math.MaxInt64), from, until)
 }
 
-// inheritedOutage returns the outage that was due for an alert when this sidecar's state began.
-func (o *Observation) inheritedOutage() rules.PastOutage {
-	return o.outageAcross(o.Started.Add(-o.Config.For).UnixMilli(), o.Started.UnixMilli())
+// inheritedOutage returns the outage that was due for an alert when this sidecar's state began, and how long that alert had waited.
+func (o *Observation) inheritedOutage() (outage rules.PastOutage, wait int64) {
+	started := o.Started.UnixMilli()
+	if outage = o.outageAcross(started-rules.OutagePending, started); outage.HasCrash && !o.Config.IsForExplicit {
+		return outage, rules.OutagePending
+	}
+	wait = o.Config.For.Milliseconds()
+	return o.outageAcross(started-wait, started), wait
 }
 
 // inheritKey gives a new alert about an inherited outage the key under which the lost state has probably sent it, so that receivers
@@ -39,11 +44,11 @@ func (o *Observation) inheritKey(a *notify.Alert) {
 	if !isOutage || !mayInherit || slices.Contains(o.Sender.Firing(), a.Key) {
 		return
 	}
-	outage := o.inheritedOutage()
+	outage, wait := o.inheritedOutage()
 	if !slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(outage.Brokers, id) }) {
 		return
 	}
-	due := outage.Began + o.Config.For.Milliseconds()
+	due := outage.Began + wait
 	switch {
 	case len(o.outageAcross(due, due).Brokers) == o.view.Image.Cluster().NumBrokers():
 		a.Kind, a.Broker = string(rules.ClusterUnreachable), ""
@@ -60,8 +65,8 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 	if o.hasPresumed || !o.seesAllProblems {
 		return
 	}
-	since := started - o.Config.For.Milliseconds()
-	outage := o.inheritedOutage()
+	outage, wait := o.inheritedOutage()
+	since := started - wait
 	if len(outage.Brokers) == 0 || now-started > orphanHorizon {
 		o.hasPresumed = true
 		return

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -22,20 +23,26 @@ func (w *world) withTwoBrokers() func(broker int, isRunning bool) {
 }
 
 func TestOutageKeepsItsKeyWhenTheStateIsLost(t *testing.T) {
-	for between, want := range map[time.Duration]string{
-		30 * time.Second: "clusterUnreachable critical", 5 * time.Minute: "brokerDown critical 2",
+	for _, c := range []struct {
+		between       time.Duration
+		isForExplicit bool
+		want          string
+	}{
+		{10 * time.Second, false, "clusterUnreachable critical"}, {30 * time.Second, false, "brokerDown critical 2"},
+		{30 * time.Second, true, "clusterUnreachable critical"}, {5 * time.Minute, true, "brokerDown critical 2"},
 	} {
-		t.Run(between.String(), func(t *testing.T) {
+		t.Run(fmt.Sprint(c.between, c.isForExplicit), func(t *testing.T) {
 			simulate(t, func(w *world) {
+				w.rules.Config.IsForExplicit = c.isForExplicit
 				set := w.withTwoBrokers()
 				set(2, false)
-				w.Run(between)
+				w.Run(c.between)
 				set(1, false)
 				w.Run(4 * time.Minute)
 				w.rules.Started = time.Now()
 				w.Run(10 * time.Second)
 				set(2, true)
-				assert.Equal(t, []string{want}, w.active())
+				assert.Equal(t, []string{c.want}, w.active())
 			})
 		})
 	}

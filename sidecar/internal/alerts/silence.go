@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -67,10 +66,13 @@ func (o *Observation) describe(a *notify.Alert) *api.Notification {
 	}
 	switch p := o.Sender.ProgressOf(a); {
 	case !p.DueAt.IsZero():
+		summary := "it is due in about " + humanize.Seconds(max(p.DueAt.Sub(o.now), time.Second).Milliseconds()) + " if the problem lasts"
+		if a.Pending == 0 || o.Config.IsForExplicit {
+			summary += " (notify.for is " + humanize.Seconds(o.Config.For.Milliseconds()) + ")"
+		}
 		return &api.Notification{
-			State: api.NotificationWaiting,
-			Summary: fmt.Sprintf("it is due in about %s if the problem lasts (notify.for is %s)",
-				humanize.Seconds(max(p.DueAt.Sub(o.now), time.Second).Milliseconds()), humanize.Seconds(o.Config.For.Milliseconds())),
+			State:   api.NotificationWaiting,
+			Summary: summary,
 		}
 	case p.Failing != "":
 		return &api.Notification{State: api.NotificationFailing, Summary: "delivery to the " + p.Failing + " output is failing; the sidecar's log has the error"}

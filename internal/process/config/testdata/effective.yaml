@@ -156,7 +156,7 @@ notify:
   ca-file: ""
   ui-url: ""
   severity: critical
-  for: 2m
+  for: auto
   pause: 1m30s
   groups:
     include: ""

@@ -1,0 +1,104 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/kafka"
+)
+
+// This file says which findings are sent before the default notify.for has passed. That wait lets routine events end by themselves, so a
+// finding skips it only if no routine event can produce its evidence. See incident.Symptom.Pending.
+
+const (
+	// OutagePending outlasts a leader election, and the return of a replica after a short pause.
+	OutagePending = 15 * second
+	// lastedPending is for evidence that has had to last already. It lets the sidecars agree on who sends a shared cause.
+	lastedPending = 10 * second
+	// silencePending is one further evaluation, because a change explains only a silence that has lasted for 45 s.
+	silencePending = second
+	// crashLoopPending gives the owner that follows the third departure time to commit.
+	crashLoopPending = 30 * second
+	// deletionPending lets a topic be created again.
+	deletionPending = 45 * second
+	// minBlockedStall is the shortest stall that a recorded change makes critical.
+	minBlockedStall = 30 * second
+)
+
+// pendingFor implements incident.Symptom.Pending. The rules about unavailable partitions share one answer, because the same restart
+// can be behind any of them.
+func (d *diagnosis) pendingFor(f *Finding) int64 {
+	isOfCluster := d.cluster != nil && (d.subject.Kind == subject.Broker || d.subject.Kind == subject.Cluster)
+	isAboutPartitions := isOfCluster && !f.rule.IsFirsthand && !f.rule.Alert.SparesPartitions
+	if isAboutPartitions && f.Severity == Critical && d.cluster.UnderMinISR.Count > 0 && !d.mayBeRollingRestart() {
+		return OutagePending
+	}
+	return f.pending
+}
+
+// mayBeRollingRestart reports whether a rolling restart can account for the unavailable partitions. It takes those with too few replicas
+// out of service until their broker has caught up, but never stops two replicas of one partition.
+func (d *diagnosis) mayBeRollingRestart() bool {
+	c, missingReplicas := d.cluster, 0
+	for _, o := range c.Outages {
+		missingReplicas += o.UnderMinISR.Count
+		if stop := c.Stops[o.Broker]; o.UnderMinISR.Count > 0 && stop.wasFailure() {
+			return false
+		}
+	}
+	if missingReplicas > 0 {
+		return missingReplicas <= c.UnderMinISR.Count
+	}
+	return slices.ContainsFunc(d.changesBetween(d.now-routineOutage, d.now, delta.BrokerUnfenced), func(returned change) bool {
+		e := c.Episodes[returned.Broker]
+		return len(e) == 0 || !e.last().isCrash
+	})
+}
+
+// pendingWithoutQuorum is 0 for a quorum that loses its majority in every restart of a controller.
+func (d *diagnosis) pendingWithoutQuorum() int64 {
+	if q := d.cluster.Quorum; len(q.Voters) <= q.Majority() {
+		return 0
+	}
+	return lastedPending
+}
+
+// pendingWithoutBrokers is 0 if the only broker may be restarting, or if kraftside's own network may have failed.
+func (d *diagnosis) pendingWithoutBrokers(failing []kafka.NodeID) int64 {
+	mayBeOwnFault := func(id kafka.NodeID) bool {
+		state := d.cluster.contactWith(id).State
+		return !state.IsRemote() || state == testimony.UnknownHost
+	}
+	if len(failing) < 2 || every(failing, mayBeOwnFault) {
+		return 0
+	}
+	return OutagePending
+}
+
+// isSteadyIn reports whether the group is a service that has long committed at a regular interval in some topic of a finding. An objective
+// replaces that habit.
+func (d *diagnosis) isSteadyIn(topics ...string) bool {
+	return d.objective() == 0 && !d.isDisposable() && slices.ContainsFunc(topics, func(topic string) bool {
+		rhythm := d.baseline.Rhythm(topic)
+		return rhythm.IsWellEstablished()
+	})
+}
+
+// escalateIfBlocked makes a judged stall of a steady group critical if a change in the metadata log has caused it, and is still in force.
+func (d *diagnosis) escalateIfBlocked(f *Finding, s *stall) {
+	isOverdue := s.expected.Habit == baseline.Commits && s.lasted.Reaches(minBlockedStall)
+	if !isOverdue || !d.isSteadyIn(slices.Collect(maps.Keys(f.Partitions))...) {
+		return
+	}
+	// An inquiry is expensive, and most stalls follow no change.
+	if d.changesBetween(s.since-metadataMaxAge, d.now, delta.AclCreated, delta.AclDeleted, delta.CredentialChanged) == nil {
+		return
+	}
+	if cause := d.probe(*f, false); cause != nil && cause.Blocks && !cause.isAfterRepair {
+		f.Severity, f.pending = Critical, lastedPending
+	}
+}

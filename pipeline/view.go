@@ -47,6 +47,8 @@ type View struct {
 	Voters   metadatalog.VoterSet
 	// Replication is the latest replication state of the voters, or nil if it is unknown. It must not be modified.
 	Replication []metadatalog.Replication
+	// NumVoters is the length of the last Replication that was known, or 0.
+	NumVoters int
 	// ISRShrinks says when leaders removed running followers from their ISRs.
 	ISRShrinks isrshrink.Log
 	// Storms says how fast producer IDs, topics and partitions are created, compared with the cluster's normal.
@@ -164,6 +166,7 @@ func (s *state) newView() *View {
 		Voters:   s.metadata.voters,
 
 		Replication:   s.metadata.replication,
+		NumVoters:     s.metadata.numVoters,
 		ISRShrinks:    s.metadata.shrinks,
 		Storms:        s.metadata.storms,
 		SkippedTypes:  s.metadata.skipped.published,

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -39,6 +40,7 @@ func (p *Pipeline) SetReplication(voters []metadatalog.Replication) {
 	// The callback never returns an error.
 	_ = p.update(func(s *state) error {
 		s.metadata.replication, s.viewBuilder.changed = voters, true
+		s.metadata.numVoters = cmp.Or(len(voters), s.metadata.numVoters)
 		return nil
 	})
 }

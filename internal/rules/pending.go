@@ -17,16 +17,18 @@ import (
 const (
 	// OutagePending outlasts a leader election, and the return of a replica after a short pause.
 	OutagePending = 15 * second
-	// lastedPending is for evidence that has had to last already. It lets the sidecars agree on who sends a shared cause.
-	lastedPending = 10 * second
-	// silencePending is one further evaluation, because a change explains only a silence that has lasted for 45 s.
-	silencePending = second
+	// lastedPending is one further evaluation, for a finding whose evidence has had to last already.
+	lastedPending = second
+	// stallPending lets the sidecars agree on which of them sends a cause that several groups share.
+	stallPending = 10 * second
 	// crashLoopPending gives the owner that follows the third departure time to commit.
 	crashLoopPending = 30 * second
 	// deletionPending lets a topic be created again.
 	deletionPending = 45 * second
 	// minBlockedStall is the shortest stall that a recorded change makes critical.
 	minBlockedStall = 30 * second
+	// diskPollInterval is how long it may take to learn of a failed log directory that the metadata does not show.
+	diskPollInterval = 30 * second
 )
 
 // pendingFor implements incident.Symptom.Pending. The rules about unavailable partitions share one answer, because the same restart
@@ -34,15 +36,19 @@ const (
 func (d *diagnosis) pendingFor(f *Finding) int64 {
 	isOfCluster := d.cluster != nil && (d.subject.Kind == subject.Broker || d.subject.Kind == subject.Cluster)
 	isAboutPartitions := isOfCluster && !f.rule.IsFirsthand && !f.rule.Alert.SparesPartitions
-	if isAboutPartitions && f.Severity == Critical && d.cluster.UnderMinISR.Count > 0 && !d.mayBeRollingRestart() {
-		return OutagePending
+	isOutage := isAboutPartitions && f.Severity == Critical && d.cluster.UnderMinISR.Count > 0
+	switch {
+	case !isOutage || d.mayBeRestarting():
+		return f.pending
+	case d.polledMetadata && len(f.Brokers) == 0: // a failed disk would get a second alert once it is known
+		return diskPollInterval + OutagePending
 	}
-	return f.pending
+	return OutagePending
 }
 
-// mayBeRollingRestart reports whether a rolling restart can account for the unavailable partitions. It takes those with too few replicas
-// out of service until their broker has caught up, but never stops two replicas of one partition.
-func (d *diagnosis) mayBeRollingRestart() bool {
+// mayBeRestarting reports whether a restart can account for the unavailable partitions. A rolling restart takes those with too few
+// replicas out of service, but never stops two replicas of one partition. After any restart, a broker needs time to catch up.
+func (d *diagnosis) mayBeRestarting() bool {
 	c, missingReplicas := d.cluster, 0
 	for _, o := range c.Outages {
 		missingReplicas += o.UnderMinISR.Count
@@ -53,18 +59,14 @@ func (d *diagnosis) mayBeRollingRestart() bool {
 	if missingReplicas > 0 {
 		return missingReplicas <= c.UnderMinISR.Count
 	}
-	return slices.ContainsFunc(d.changesBetween(d.now-routineOutage, d.now, delta.BrokerUnfenced), func(returned change) bool {
-		e := c.Episodes[returned.Broker]
-		return len(e) == 0 || !e.last().isCrash
-	})
+	return d.changesBetween(d.now-routineOutage, d.now, delta.BrokerUnfenced) != nil
 }
 
-// pendingWithoutQuorum is 0 for a quorum that loses its majority in every restart of a controller.
-func (d *diagnosis) pendingWithoutQuorum() int64 {
-	if q := d.cluster.Quorum; len(q.Voters) <= q.Majority() {
-		return 0
-	}
-	return lastedPending
+// quorumOutlastsRestarts reports whether the quorum is known to keep its majority while one controller restarts. Polled metadata has no
+// voters, but the last response to DescribeQuorum has.
+func (d *diagnosis) quorumOutlastsRestarts() bool {
+	const minVoters = 3
+	return max(len(d.cluster.Quorum.Voters), d.checker.view.NumVoters) >= minVoters
 }
 
 // pendingWithoutBrokers is 0 if the only broker may be restarting, or if kraftside's own network may have failed.
@@ -99,6 +101,6 @@ func (d *diagnosis) escalateIfBlocked(f *Finding, s *stall) {
 		return
 	}
 	if cause := d.probe(*f, false); cause != nil && cause.Blocks && !cause.isAfterRepair {
-		f.Severity, f.pending = Critical, lastedPending
+		f.Severity, f.pending = Critical, stallPending
 	}
 }

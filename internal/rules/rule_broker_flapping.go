@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
@@ -32,6 +33,9 @@ func (d *diagnosis) checkBrokerFlapping() {
 	}
 	outage := c.outageOf(id)
 	f := Finding{Severity: c.severityOfFlapping(id), Since: e[0].at, SinceIsBound: e[0].isPolled, numPartitions: outage.UnderMinISR.Count}
+	if slices.ContainsFunc(e, func(s brokerStop) bool { return s.isCrash }) {
+		f.pending = OutagePending
+	}
 	lagsAlone := every(d.replicas().lagging, func(one replica) bool { return one.Follower == id })
 	catchingUp := outage
 	if !c.isDown(id) && lagsAlone {

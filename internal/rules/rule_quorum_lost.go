@@ -44,7 +44,10 @@ func (d *diagnosis) checkQuorumLost() {
 		return
 	}
 	f := Finding{Severity: Critical, Since: d.firstOccurrence(s.since), SinceIsBound: true, Confidence: rebalance.Likely}
-	f.clause, f.pending = "the controller quorum has no leader", d.pendingWithoutQuorum()
+	f.clause = "the controller quorum has no leader"
+	if d.quorumOutlastsRestarts() {
+		f.pending = lastedPending
+	}
 	// A broker that fails later is a second outage, and deserves its own notification.
 	together := slices.DeleteFunc(slices.Clone(s.failing), func(id kafka.NodeID) bool {
 		return d.cluster.isDown(id) || d.cluster.contactWith(id).Since > s.since+fencingDelay
@@ -116,7 +119,9 @@ func (d *diagnosis) checkBrokerUnresponsive() {
 		text.Impact = "Clients of that listener cannot use the partitions that it leads."
 		text.Remedy = "Check the load balancer, proxy or firewall in front of it. Do not restart the broker."
 	} else if s.isQuorumLost {
-		f.pending = d.pendingWithoutQuorum()
+		if d.quorumOutlastsRestarts() {
+			f.pending = OutagePending
+		}
 		text.Impact = "Its partitions are unavailable, because no controller can replace it."
 		f.addendum.Remedy = "Restore the controller quorum first, without which the broker cannot start. Do not restart another broker."
 	}

@@ -17,7 +17,7 @@ var _ = define(rule{
 	Manual: manual{
 		Meaning: "The group has members, but makes no progress in a partition.",
 		Evidence: "Messages are waiting and the members commit no new offset. The group's " +
-			"[baseline](baselines.md#stalls) sets the limits: at the earliest, a warning after 90 s and critical after 2 min. " +
+			"[baseline](baselines.md#stalls) sets the limits: usually, a warning after 90 s and critical after 2 min. " +
 			"A [`max-lag` objective](group-rules.md) replaces them.",
 		Confirm: "Run `kafka-consumer-groups.sh --describe` twice. The current offset stays the same, although there is " +
 			"lag.",

@@ -216,7 +216,7 @@ func (p *trafficProblem) describeNormal() string {
 func (d *diagnosis) addTrafficFinding(p *trafficProblem, f Finding, text findingText) {
 	f.Severity, f.Since = p.severity, p.since
 	if p.isCutOff() {
-		f.pending = silencePending
+		f.pending = lastedPending
 	}
 	if p.first != p {
 		f.ExplainedBy = subject.Finding{Subject: subject.OfTopic(p.first.Topic), Kind: string(p.kind)}

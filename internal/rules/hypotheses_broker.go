@@ -17,7 +17,7 @@ var brokerHypotheses = []hypothesis{{
 	// the metadata log and has recovered its logs (BrokerLifecycleManager).
 	Name: "brokerStarting", Title: "a slow or failed start", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: occasional,
 	Only: isSingleOutage, Requires: questions{hasRegisteredAgain}, Proof: hasRegisteredAgain, Check: "Read the end of the broker's log.",
-	Fix: "Read the end of its log. Let a log recovery finish, and start it again if it has exited.",
+	Fix: "Read the end of the broker's log. Let a log recovery finish, and start it again if it has exited.",
 }, {
 	// The outage began with a request for a controlled shutdown, which a broker sends on SIGTERM.
 	Name: "brokerShutdown", Title: "a shutdown", Symptoms: symptoms{brokerIsDown}, Place: inCluster, Frequency: common,
@@ -102,9 +102,9 @@ var refusesConnections = &question{currentState, func(q *inquiry) fact {
 	// A broker opens its ports only once it is ready.
 	if q.ask(hasRegisteredAgain).is == isUnknown || q.outdatedMetadata {
 		return event("its process has exited, or is still starting", describeContact(c)).
-			fixedBy("Read the end of its log, and start it unless it is starting already.")
+			fixedBy("Read the end of the broker's log, and start it unless it is starting already.")
 	}
-	return event("its process has exited", describeContact(c)).fixedBy(joinSentences("Read the end of its log.", q.finding.Text.Remedy))
+	return event("its process has exited", describeContact(c)).fixedBy(joinSentences("Read the end of the broker's log.", q.finding.Text.Remedy))
 }}
 
 // hasRecords is false for a stop that a sidecar of an earlier release has only dated.

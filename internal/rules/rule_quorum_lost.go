@@ -112,7 +112,7 @@ func (d *diagnosis) checkBrokerUnresponsive() {
 	text := findingText{
 		Summary:  d.subject.Title() + " has not responded for " + roughly(measure.AtLeast(max(0, d.now-contact.Since))),
 		Impact:   "The partitions that it leads are unavailable.",
-		Evidence: describeContact(contact), Remedy: "Read the end of its log, and start it if it has exited.",
+		Evidence: describeContact(contact), Remedy: "Read the end of the broker's log, and start it if it has exited.",
 	}
 	if contact.OtherListener != "" {
 		text.Summary += " on one listener"

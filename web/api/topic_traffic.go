@@ -127,7 +127,7 @@ func (s LeaderSizes) Add(others LeaderSizes) {
 // Of returns the size of a topic, once the sizes from all leaders have been added.
 func (s LeaderSizes) Of(topic image.Topic) *TopicSize {
 	sum := s[topic.Name()]
-	problem := cmp.Or(sum.Problem, "some partitions have no leader, or it or its sidecar did not report their size")
+	problem := cmp.Or(sum.Problem, "some partitions have no leader, or their size was not reported")
 	switch {
 	case sum.Partitions == topic.NumPartitions():
 		return &TopicSize{Bytes: &sum.Bytes}

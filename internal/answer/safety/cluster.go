@@ -86,7 +86,7 @@ func isUnreliable(f *findings.Finding) bool {
 // of sync.
 func (c *Cluster) problems(p plan) (all []check) {
 	stopped, copies := p.stopped(c.Image), Copies(c.Image, p)
-	others := 0
+	var others []string
 	for i := range c.Findings {
 		f := &c.Findings[i]
 		broker := kafka.NoNode
@@ -105,13 +105,16 @@ func (c *Cluster) problems(p plan) (all []check) {
 			all = append(all, unknown(problems, summary+". The change relies on that broker",
 				fmt.Sprintf("repair that first; see kraftside explain --broker %d", broker)))
 		case f.Severity != findings.Info:
-			others++
+			others = append(others, summary)
 		}
 	}
-	if others > 0 {
-		return orSafe(all, problems, "the cluster has "+humanize.Count(others, "problem")+", which the other checks allow for")
+	switch len(others) {
+	case 0:
+		return orSafe(all, problems, "the cluster has no known problem")
+	case 1:
+		return orSafe(all, problems, "the verdict takes this problem into account: "+others[0])
 	}
-	return orSafe(all, problems, "the cluster has no known problem")
+	return orSafe(all, problems, fmt.Sprintf("the verdict takes %d problems into account, such as: %s", len(others), others[0]))
 }
 
 func (c *Cluster) voters(p plan) []check {

@@ -216,6 +216,11 @@ export const Lag = ({ of }: { of?: AnyLag }) =>
     <span class="dim">{timeLag(of)}</span>
   ) : (
     <span>
-      {timeLag(of)} <span class="dim">· {count(of.messages, "message")}</span> {of.state !== "keepsUp" && <Progress of={of} />}
+      {timeLag(of)}{" "}
+      <span class="dim">
+        · {of.unknownPartitions ? "≥ " : ""}
+        {count(of.messages, "message")}
+      </span>{" "}
+      {of.state !== "keepsUp" && <Progress of={of} />}
     </span>
   );

@@ -36,8 +36,8 @@ function Victim({ id, summary }: { id: string; summary?: api.Summary }) {
   ];
   return (
     <p>
-      <i class={`dot ${severityTone(problem?.severity)}`} role="img" aria-label={problem?.severity ?? "affected"} /> <GroupLink id={id} />{" "}
-      <span class="dim">{facts.filter(Boolean).join(" · ")}</span>
+      <i class={`dot ${severityTone(problem?.severity)}`} role="img" aria-label={problem?.severity ?? "affected"} /> group{" "}
+      <GroupLink id={id} /> <span class="dim">{facts.filter(Boolean).join(" · ")}</span>
     </p>
   );
 }

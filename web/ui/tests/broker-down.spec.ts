@@ -3,14 +3,14 @@ import { accessible, card, expect, link, says, test } from "./common";
 test("a broker's outage has the group that it explains as its impact", async ({ page }) => {
   await page.goto("");
   await expect(card(page, "The cluster and 1 group need attention").getByRole("listitem")).toHaveText([
-    /^critical broker 3Broker 3 has been down.*orders-0 is offline.*Impact.*Why.*NextStart broker 3.*Affected billing partitions offline/,
+    /^critical broker 3Broker 3 has been down.*orders-0 is offline.*Impact.*Why.*NextStart broker 3.*Affected group billing partitions offline/,
     /^critical typo/,
   ]);
   await expect(page.locator(".cause-label")).toHaveText(/^broker 3 was fenced/);
   await accessible(page);
   await link(page, "billing").click();
   await link(page, "View the cause").click();
-  await expect(page.getByRole("region", { name: "Answer" })).toHaveText([/^Broker 3 has been down.*Affected billing/]);
+  await expect(page.getByRole("region", { name: "Answer" })).toHaveText([/^Broker 3 has been down.*Affected group billing/]);
   await expect(page).toHaveURL(/#\/broker\?id=3$/);
   await page.goto("#/topic?name=orders");
   await expect(page.getByRole("region", { name: "Answer" })).toContainText(/orders-0 is offline.*broker 3 is down/);

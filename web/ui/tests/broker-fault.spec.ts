@@ -13,7 +13,7 @@ for (const [colorScheme, width] of looks) {
     await page.setViewportSize({ width, height: 844 });
     await page.goto("");
     await expect(card(page, "attention").getByRole("listitem")).toHaveText([
-      /Broker 3 has been down.*clicks-2 is offline.*Affected analytics partitions offline.*recommender partitions offline/,
+      /Broker 3 has been down.*clicks-2 is offline.*Affected group analytics partitions offline.*recommender partitions offline/,
     ]);
     await expect(page.locator(".cause-label")).toHaveText(/^broker 3 was fenced/);
     await save("overview");
@@ -42,7 +42,7 @@ for (const [colorScheme, width] of looks) {
     if (colorScheme === "light" && width > 390) await page.screenshot({ path: "../../docs/images/broker.png" });
 
     await link(page, "View all checks, and the cost").click();
-    await says(page, /unsafe\..*Check again.*Cost/);
+    await says(page, /unsafe\..*Check again.*Rebalance cost/);
     await save("whatif");
 
     await page.goto("#/topic?name=clicks");

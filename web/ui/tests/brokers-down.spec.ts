@@ -4,7 +4,7 @@ test("all brokers down is one critical entry and one incident", async ({ page })
   await page.setViewportSize({ width: 360, height: 800 });
   await page.goto("");
   await expect(card(page, "The cluster needs attention").getByRole("listitem")).toHaveText([
-    /^critical clusterAll 3 brokers have been down.*NextStart all 3 brokers.*Affected billing/,
+    /^critical clusterAll 3 brokers have been down.*NextStart all 3 brokers.*Affected group billing/,
   ]);
   await accessible(page);
   await link(page, "cluster").click();

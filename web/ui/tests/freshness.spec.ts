@@ -41,7 +41,7 @@ test("no view makes claims without current data", async ({ page }) => {
       "group?id=billing": "Stable (last known)",
       topics: "orders",
       "topic?name=absent": "cannot determine whether",
-      [whatif]: "Cost: of 1 known group",
+      [whatif]: "Rebalance cost: of 1 known group",
       cluster: "broker 2up (last known)–nonenot known 0 0unknown",
       sidecars: "not known to be current",
     },

@@ -20,5 +20,5 @@ test("a change and the rebalances it triggered appear without a reload, and ever
   await link(page, "Sidecars").click();
   await says(page, /whole cluster.*ready/);
   await page.goto('#/whatif?plan=[{"kind":"addPartitions","topic":"orders","partitions":3}]');
-  await says(page, "Cost: of 1 group, 1 will rebalance");
+  await says(page, "Rebalance cost: of 1 group, 1 will rebalance");
 });

@@ -22,7 +22,7 @@ for (const [colorScheme, width] of looks) {
     await accessible(page);
 
     await link(page, "View all checks, and the cost").click();
-    await says(page, /unsafe\..*NextFirst add a replica.*Unsure.*Limits.*Check again.*Cost: of 1 group/);
+    await says(page, /unsafe\..*NextFirst add a replica.*Unsure.*Limits.*Check again.*Rebalance cost: of 1 group/);
     await accessible(page);
 
     await page.goto("#/topic?name=orders&last=6h");

@@ -158,10 +158,15 @@ function Brokers({ brokers, health, current }: Known & { brokers: api.Broker[] }
 function Restart({ broker }: { broker: number }) {
   const safety = useRestartSafety(broker);
   if (!safety) return <span class="dim">Loading…</span>;
+  // One outage that seems tolerable must not hide another.
+  const outages = safety.checks.filter((c) => c.verdict === "unsafe" && c.name !== "redundancy").map((c) => c.text);
+  const reasons = safety.verdict === "safe" ? [] : [...new Set([safety.reason, ...outages])];
   return (
     <>
       <Verdict of={safety.verdict} /> <a href={restartHref(broker)}>Details</a>
-      {safety.verdict !== "safe" && <small>{shown(safety.reason)}</small>}
+      {reasons.map((reason) => (
+        <small key={reason}>{shown(reason)}</small>
+      ))}
     </>
   );
 }
@@ -224,6 +229,7 @@ function Quorum({ status, health: { quorum }, current }: Known) {
 
 const Partitions = ({ health, current }: Known) => (
   <Card title="Partitions at risk">
+    {risks(health).length > 1 && <p class="dim">A partition can be in several rows.</p>}
     <Table
       label="Partitions at risk"
       rows={risks(health)}

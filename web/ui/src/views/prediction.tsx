@@ -146,7 +146,7 @@ function Groups(w: api.Whatif) {
   const sums = fates.slice(0, -1).flatMap((fate) => (byFate.has(fate) ? `${number(byFate.get(fate)?.length)} ${fate.words}` : []));
   return (
     <Card
-      title={`Cost: of ${count(
+      title={`Rebalance cost: of ${count(
         examined.reduce((sum, e) => sum + e.groups, 0),
         lacks(w) ? "known group" : "group",
       )}, ${sums.join(", ") || "none will rebalance"}`}

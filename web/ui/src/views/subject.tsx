@@ -58,7 +58,7 @@ export function SubjectAnswer({ answer, affected, explainedBy, diagnosis, curren
 export const SubjectFolds = ({ diagnosis: { findings }, incidents }: api.SubjectDiagnosis) => (
   <>
     {findings.length > 0 && <Fold title="Evidence">{() => <Findings findings={findings} />}</Fold>}
-    <Fold title="Incidents" count={incidents.length}>
+    <Fold title={findings.some((f) => f.explainedBy) ? "Other incidents" : "Incidents"} count={incidents.length}>
       {() => <IncidentTable incidents={incidents} />}
     </Fold>
   </>

@@ -37,6 +37,7 @@ export function Topic({ status }: { status: Answer<api.Status> }) {
         {all && (
           <>
             <Badge>{count(all.length, "partition")}</Badge>
+            {all.length > 0 && <Badge>replication factor {replicationFactor(all)}</Badge>}
             <Flaws of={all} />
           </>
         )}
@@ -67,6 +68,13 @@ export function Topic({ status }: { status: Answer<api.Status> }) {
       </Answered>
     </>
   );
+}
+
+/** Omits the replicas that a reassignment is removing. Partitions can differ, so the result may be a range. */
+function replicationFactor(all: api.Partition[]): string {
+  const factors = [...new Set(all.map((p) => p.replicas.length - (p.removingReplicas?.length ?? 0)))];
+  const [lowest, highest] = [Math.min(...factors), Math.max(...factors)];
+  return lowest === highest ? `${lowest}` : `${lowest} to ${highest}`;
 }
 
 function figuresOf(traffic?: api.TopicTraffic, history?: api.TrafficHistory, measured?: api.TopicSize): Figure[] {

@@ -101,7 +101,7 @@ const Readers = ({ of }: { of: Reader[] }) => (
   <div class="wrap">
     {of.slice(0, few).map((r) => (
       <span key={r.group}>
-        <GroupLink id={r.group} /> {r.lag && <Lag of={r.lag} />}
+        <GroupLink id={r.group} /> {r.lag && (r.lag.problem ? <span class="dim">lag not known</span> : <Lag of={r.lag} />)}
       </span>
     ))}
     {of.length > few && `and ${count(of.length - few, "other")}`}

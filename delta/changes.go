@@ -52,6 +52,9 @@ type Change struct {
 	New         string `cbor:"New"` // empty if the value was removed
 	// Acl is the ACL that was created or deleted. It is nil in a change that an earlier release stored.
 	Acl *image.Acl `cbor:"Acl,omitempty"`
+	// WasFollower is set if a fenced broker left ISRs, but led no partition. Its controlled shutdown then leaves the same records as a
+	// failure (BrokerHeartbeatManager.calculateNextBrokerState). It is false in a change that an earlier release stored.
+	WasFollower bool `cbor:"WasFollower,omitempty"`
 }
 
 // String returns a short description of the change for tests and logs.

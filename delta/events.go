@@ -127,7 +127,7 @@ func (d *Delta) brokerEvents(p *partitionEvents) (list []Change) {
 		}
 		switch {
 		case after.Fenced && !before.Fenced && !again: // a restarted broker always begins fenced
-			list = append(list, p.attribute(Change{Kind: BrokerFenced, Broker: id}))
+			list = append(list, p.attribute(Change{Kind: BrokerFenced, Broker: id, WasFollower: p.left[id] > 0 && !p.led[id]}))
 		case before.Fenced && !after.Fenced:
 			list = append(list, Change{Kind: BrokerUnfenced, Broker: id, Partitions: p.take(LeaderBack)})
 		}
@@ -147,8 +147,9 @@ func lostDirectories(before, after *image.Broker) (n int) {
 
 // partitionEvents summarizes what happened to the partitions that a delta's records refer to.
 type partitionEvents struct {
-	left    map[kafka.NodeID]int // number of ISRs that each broker left
-	changes []Change             // one per topic and kind
+	left    map[kafka.NodeID]int  // number of ISRs that each broker left
+	led     map[kafka.NodeID]bool // the brokers that have lost a leadership
+	changes []Change              // one per topic and kind
 }
 
 // attribute returns broker event c with its counts of affected partitions filled in.
@@ -178,7 +179,8 @@ func (d *Delta) partitionEvents(minISR *brokerconfig.MinISR) *partitionEvents {
 		return new(partitionEvents)
 	}
 	w := partitionWalk{
-		d: d, minISR: minISR, out: &partitionEvents{left: make(map[kafka.NodeID]int)}, found: make(map[topicEvent]int),
+		d: d, minISR: minISR, found: make(map[topicEvent]int),
+		out: &partitionEvents{left: make(map[kafka.NodeID]int), led: make(map[kafka.NodeID]bool)},
 	}
 	if d.snapshot {
 		for t := range d.next.Topics().All() {
@@ -249,6 +251,9 @@ func (w *partitionWalk) partition(number int32) {
 		}
 	}
 	had, has := w.old.Leader != kafka.NoNode, w.now.Leader != kafka.NoNode
+	if had && w.now.Leader != w.old.Leader {
+		w.out.led[w.old.Leader] = true
+	}
 	if had && !has && slices.Contains(w.now.Isr, w.old.Leader) {
 		w.out.left[w.old.Leader]++ // without eligible leader replicas, the last replica stays in the ISR
 	}

@@ -23,8 +23,6 @@ type brokerStop struct {
 	// isControlled is set if the broker requested the shutdown, and hadImpact if partitions became unavailable.
 	isControlled bool
 	hadImpact    bool
-	// lostLeader is set if a partition went offline.
-	lostLeader bool
 	// starts counts the processes that have registered during the outage, and startedAt is when the last one did.
 	starts    int
 	startedAt int64
@@ -53,14 +51,13 @@ func brokerStopsSince(entries iter.Seq[*history.Entry], since int64) (all []brok
 				open[c.Broker] = at
 				all = append(all, brokerStop{
 					broker: c.Broker, at: e.Time, isPolled: isPolled, isControlled: c.Kind == delta.BrokerShuttingDown,
-					isCrash: c.Kind == delta.BrokerFenced && !isPolled && c.Partitions > 0,
+					isCrash: !isPolled && provesFailure(c),
 				})
 			}
 			if !isOpen {
 				continue
 			}
 			all[at].hadImpact = all[at].hadImpact || c.Leaderless+c.BelowMinISR > 0
-			all[at].lostLeader = all[at].lostLeader || c.Leaderless > 0
 			switch c.Kind {
 			case delta.BrokerRestarted:
 				all[at].starts++
@@ -164,10 +161,9 @@ func (e episode) restartsAfterFailures() int {
 	return n
 }
 
-// provesCrash reports whether an outage cannot have been a graceful restart. A broker that leads no partition, as in the minutes after
-// a restart, shuts down with the same record as a crash (BrokerHeartbeatManager.calculateNextBrokerState).
+// provesCrash reports whether an outage cannot have been a graceful restart.
 func (e episode) provesCrash() bool {
-	return slices.ContainsFunc(e, func(s brokerStop) bool { return s.starts > 1 || !s.isControlled && s.lostLeader })
+	return slices.ContainsFunc(e, func(s brokerStop) bool { return s.starts > 1 || s.isCrash })
 }
 
 // isRecurring reports whether the broker keeps failing at the given time. One that is running does until it has lasted twice as
@@ -200,25 +196,26 @@ type PastOutage struct {
 	Brokers []kafka.NodeID
 	// Began is when the first of them failed, and Back when the last returned, or 0 if one is still down.
 	Began, Back int64
-	// HasCrash is set if one of them stopped without a controlled shutdown.
-	HasCrash bool
+	// HasCrash is set if one of them stopped without a controlled shutdown, and HasOverlap if several made partitions unavailable.
+	HasCrash, HasOverlap bool
 }
 
 // OutageAcross returns the outage of the brokers that were down, or failing repeatedly, from one time until another.
 func OutageAcross(entries iter.Seq[*history.Entry], from, until int64) (o PastOutage) {
 	began, latest := make(map[kafka.NodeID]int64), make(map[kafka.NodeID]brokerStop)
 	failedAt := make(map[kafka.NodeID]int64) // of the result's brokers
-	isOver := true
+	isOver, hadImpact := true, false
 	for _, s := range brokerStopsSince(entries, from-24*hour) {
 		if previous, exists := latest[s.broker]; !exists || s.at-previous.back > minUptime {
 			began[s.broker] = s.at
 		}
 		latest[s.broker] = s
 		if began[s.broker] <= from && (s.back == 0 || s.back >= until) {
-			failedAt[s.broker], o.HasCrash = began[s.broker], o.HasCrash || s.isCrash
+			failedAt[s.broker], o.HasCrash, hadImpact = began[s.broker], o.HasCrash || s.isCrash, hadImpact || s.hadImpact
 			o.Back, isOver = max(o.Back, s.back), isOver && s.back != 0
 		}
 	}
+	o.HasOverlap = hadImpact && len(failedAt) > 1
 	if !isOver {
 		o.Back = 0
 	}

@@ -83,13 +83,37 @@ func (c *testCluster) pass(d time.Duration) {
 	c.MetadataProgress(c.Progress)
 }
 
-// crash fences a broker, as the controller does when its session expires.
-func (c *testCluster) crash(id kafka.NodeID) { c.stop(id, `"fenced":1`) }
+// crash fences a broker that leads a partition, which proves that it has failed.
+func (c *testCluster) crash(id kafka.NodeID) {
+	c.makeLeader(id)
+	c.fence(id)
+}
+
+// makeLeader elects a broker as the leader of one of its partitions, unless it leads one already.
+func (c *testCluster) makeLeader(id kafka.NodeID) {
+	var election string
+	for _, name := range slices.Sorted(maps.Keys(testTopics)) {
+		topic, _ := c.View().Image.Topics().ByName(name)
+		for _, p := range topic.Partitions() {
+			if p.Leader == id {
+				return
+			}
+			if slices.Contains(p.Isr, id) {
+				election = fmt.Sprintf(`PartitionChangeRecord {"topicId":%q,"partitionId":0,"leader":%d}`, testTopics[name], id)
+			}
+		}
+	}
+	if election != "" {
+		c.Metadata(election)
+	}
+}
+
+func (c *testCluster) fence(id kafka.NodeID) { c.stop(id, `"fenced":1`) }
 
 // shutDown takes a broker through a controlled shutdown.
 func (c *testCluster) shutDown(id kafka.NodeID) {
 	c.stop(id, `"inControlledShutdown":1`)
-	c.crash(id)
+	c.fence(id)
 }
 
 func (c *testCluster) stop(id kafka.NodeID, change string) {

@@ -116,7 +116,12 @@ func (s *Stop) wasControlled() bool {
 
 // wasFailure is false for a broker that led no partition, because its controlled shutdown leaves the same records as a failure.
 func (s *Stop) wasFailure() bool {
-	return s.hasRecords() && s.first.Kind == delta.BrokerFenced && s.first.Partitions > 0
+	return s.hasRecords() && provesFailure(s.first.Change)
+}
+
+// provesFailure reports whether a change from the metadata log shows that a broker was fenced without a controlled shutdown.
+func provesFailure(c *delta.Change) bool {
+	return c.Kind == delta.BrokerFenced && c.Partitions > 0 && !c.WasFollower
 }
 
 var hasRegisteredAgain = &question{currentState, func(q *inquiry) fact {

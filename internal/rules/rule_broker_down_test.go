@@ -14,8 +14,14 @@ func TestBrokerDown(t *testing.T) {
 		"shut down":      {func(c *testCluster) { c.shutDown(2) }, harmless},
 		"starting again": {func(c *testCluster) { c.crash(2); c.restart(2) }, harmless},
 		"it led nothing": {func(c *testCluster) { c.dropFromISR(2, "orders", "__consumer_offsets"); c.crash(2) }, harmless},
-		"it has exited":  {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, nil, 2) }, harmless},
-		"it is frozen":   {func(c *testCluster) { c.crash(2); c.contact(testimony.Hangs, nil, 2) }, harmless},
+		"it only followed": {func(c *testCluster) {
+			c.dropFromISR(2, "orders", "__consumer_offsets")
+			c.setISR("orders", 1, 2, 3)
+			c.setISR("__consumer_offsets", 1, 2, 3)
+			c.fence(2)
+		}, harmless},
+		"it has exited": {func(c *testCluster) { c.crash(2); c.contact(testimony.Refuses, nil, 2) }, harmless},
+		"it is frozen":  {func(c *testCluster) { c.crash(2); c.contact(testimony.Hangs, nil, 2) }, harmless},
 		"a new process holds its port": {func(c *testCluster) {
 			c.crash(2)
 			c.contact(testimony.Hangs, func(c *testimony.Contact) { c.HasRefused = true }, 2)

@@ -29,6 +29,16 @@ func TestBrokerFlapping(t *testing.T) {
 			}
 			c.crash(1)
 		}, []string{"warning brokerFlapping: broker 1", catchingUp}},
+		"restarts of a follower": {func(c *testCluster) {
+			c.shutDown(1)
+			for incarnation := 50; incarnation < 54; incarnation++ {
+				c.pass(20 * time.Second)
+				c.comeBack(1, incarnation)
+				c.setISR("orders", 1, 2, 3)
+				c.pass(10 * time.Second)
+				c.fence(1)
+			}
+		}, []string{"warning brokerFlapping: broker 1", catchingUp}},
 		"a crash loop that never becomes ready": {func(c *testCluster) {
 			c.crash(1)
 			for range 3 {

@@ -46,9 +46,6 @@ func (d *diagnosis) checkTopicMissing() {
 		if hasNoOther {
 			f.Severity = Critical
 		}
-		if hasNoOther && d.wasDeleted(missing[0]) && d.isSteadyIn(missing...) {
-			f.pending = deletionPending
-		}
 		if !d.skipsCauses {
 			f.Place, f.PlaceEvidence = d.placeOfMissing(missing[0])
 		}
@@ -56,13 +53,9 @@ func (d *diagnosis) checkTopicMissing() {
 	}
 }
 
-func (d *diagnosis) wasDeleted(topic string) bool {
-	return slices.ContainsFunc(d.changesBetween(0, d.now, delta.TopicDeleted), func(c change) bool { return c.Topic == topic })
-}
-
 // placeOfMissing returns "" unless a topic was deleted, or its name looks misspelled.
 func (d *diagnosis) placeOfMissing(name string) (_ rootcause.Place, evidence string) {
-	if d.wasDeleted(name) {
+	if slices.ContainsFunc(d.changesBetween(0, d.now, delta.TopicDeleted), func(c change) bool { return c.Topic == name }) {
 		return inCluster, "The topic was deleted."
 	}
 	similar := nearest.Of(name, func(yield func(string) bool) {

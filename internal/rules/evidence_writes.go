@@ -36,6 +36,8 @@ type writeCause struct {
 	isProven bool
 	// onlySlows is set for a quota that lets messages through every few minutes, which does not cut off the writes.
 	onlySlows bool
+	// isOver is set if nothing keeps the producers from writing again, so that they may resume by themselves.
+	isOver bool
 }
 
 // These are the names of the causes.
@@ -184,7 +186,7 @@ func (d *diagnosis) effectOnWrites(c change, s *traffic.Status, kind Kind) *writ
 		return nil
 	}
 	return &writeCause{
-		name: topicRecreated, clause: "the topic was deleted and created again",
+		name: topicRecreated, clause: "the topic was deleted and created again", isOver: true,
 		fix: "Compare its partitions and settings with the old ones, and restart the producers that have stopped.",
 	}
 }
@@ -220,7 +222,7 @@ func (d *diagnosis) writeRevokedBy(c change, topic string) *writeCause {
 	}
 	if may(d.aclsAt(topic, never-1), candidates[lost]) {
 		cause.clause, cause.command = "its producers stopped while "+needed.String()+" was revoked", kafkacmd.Command{}
-		cause.fix = "Access has been restored, so restart the producers that have stopped."
+		cause.fix, cause.isOver = "Access has been restored, so restart the producers that have stopped.", true
 	}
 	return cause
 }

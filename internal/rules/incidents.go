@@ -183,7 +183,7 @@ func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
 	}
 	if s.IsProblem() {
 		s.OpensAfter, s.Pending = d.opensAfter(f), d.pendingFor(f)
-		if s.Pending > 0 { // an alert has an incident
+		if s.Pending > 0 { // the incident must exist when its alert is sent
 			s.OpensAfter = min(s.OpensAfter, s.Pending)
 		}
 	}

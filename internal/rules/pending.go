@@ -23,15 +23,15 @@ const (
 	stallPending = 10 * second
 	// crashLoopPending gives the owner that follows the third departure time to commit.
 	crashLoopPending = 30 * second
-	// deletionPending lets a topic be created again.
-	deletionPending = 45 * second
+	// electionPending lets a slow election finish, as when the controllers still have the old address of a restarted voter.
+	electionPending = 30 * second
 	// minBlockedStall is the shortest stall that a recorded change makes critical.
 	minBlockedStall = 30 * second
 	// diskPollInterval is how long it may take to learn of a failed log directory that the metadata does not show.
 	diskPollInterval = 30 * second
 )
 
-// pendingFor implements incident.Symptom.Pending. The rules about unavailable partitions share one answer, because the same restart
+// pendingFor implements incident.Symptom.Pending. It decides for all rules about unavailable partitions, because the same restart
 // can be behind any of them.
 func (d *diagnosis) pendingFor(f *Finding) int64 {
 	isOfCluster := d.cluster != nil && (d.subject.Kind == subject.Broker || d.subject.Kind == subject.Cluster)
@@ -69,7 +69,7 @@ func (d *diagnosis) quorumOutlastsRestarts() bool {
 	return max(len(d.cluster.Quorum.Voters), d.checker.view.NumVoters) >= minVoters
 }
 
-// pendingWithoutBrokers is 0 if the only broker may be restarting, or if kraftside's own network may have failed.
+// pendingWithoutBrokers returns the pending time for the loss of all brokers. It is 0 if the only broker may be restarting, or if kraftside's own network may have failed.
 func (d *diagnosis) pendingWithoutBrokers(failing []kafka.NodeID) int64 {
 	mayBeOwnFault := func(id kafka.NodeID) bool {
 		state := d.cluster.contactWith(id).State
@@ -81,8 +81,8 @@ func (d *diagnosis) pendingWithoutBrokers(failing []kafka.NodeID) int64 {
 	return OutagePending
 }
 
-// isSteadyIn reports whether the group is a service that has long committed at a regular interval in some topic of a finding. An objective
-// replaces that habit.
+// isSteadyIn reports whether the group is a service that has long committed at a regular interval in one of some topics. It is
+// false for a group with a max-lag objective, which says how long the group may stop.
 func (d *diagnosis) isSteadyIn(topics ...string) bool {
 	return d.objective() == 0 && !d.isDisposable() && slices.ContainsFunc(topics, func(topic string) bool {
 		rhythm := d.baseline.Rhythm(topic)

@@ -45,9 +45,6 @@ func (d *diagnosis) checkQuorumLost() {
 	}
 	f := Finding{Severity: Critical, Since: d.firstOccurrence(s.since), SinceIsBound: true, Confidence: rebalance.Likely}
 	f.clause = "the controller quorum has no leader"
-	if d.quorumOutlastsRestarts() {
-		f.pending = lastedPending
-	}
 	// A broker that fails later is a second outage, and deserves its own notification.
 	together := slices.DeleteFunc(slices.Clone(s.failing), func(id kafka.NodeID) bool {
 		return d.cluster.isDown(id) || d.cluster.contactWith(id).Since > s.since+fencingDelay
@@ -80,6 +77,13 @@ func (d *diagnosis) checkQuorumLost() {
 		}
 	}
 	text.Remedy += " Do not restart a running broker."
+	switch {
+	case !d.quorumOutlastsRestarts():
+	case f.Confidence == rebalance.Certain:
+		f.pending = lastedPending
+	default:
+		f.pending = electionPending
+	}
 	d.add(f, text)
 }
 

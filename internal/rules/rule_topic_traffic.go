@@ -215,7 +215,7 @@ func (p *trafficProblem) describeNormal() string {
 // addTrafficFinding adds what all findings about traffic have in common: the cause, the other topics and the consumers.
 func (d *diagnosis) addTrafficFinding(p *trafficProblem, f Finding, text findingText) {
 	f.Severity, f.Since = p.severity, p.since
-	if p.isCutOff() {
+	if p.isCutOff() && !p.cause.isOver {
 		f.pending = lastedPending
 	}
 	if p.first != p {

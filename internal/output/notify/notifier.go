@@ -242,7 +242,11 @@ func (n *Notifier) dueAt(a *Alert, c *candidate) time.Time {
 	if a.Pending == 0 || c.pendingSince.IsZero() || n.o.Config.IsForExplicit {
 		return due
 	}
-	return slices.MinFunc([]time.Time{due, c.pendingSince.Add(a.Pending)}, time.Time.Compare)
+	pending := a.Pending
+	if c.onset(a).Before(n.started) { // a peer may have sent it already
+		pending = max(pending, confirmAfter)
+	}
+	return slices.MinFunc([]time.Time{due, c.pendingSince.Add(pending)}, time.Time.Compare)
 }
 
 // start makes the alert fire if its problem has lasted long enough, and reports whether it did.

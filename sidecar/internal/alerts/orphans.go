@@ -26,7 +26,8 @@ func (o *Observation) outageAcross(from, until int64) rules.PastOutage {
 // inheritedOutage returns the outage that was due for an alert when this sidecar's state began, and how long that alert had waited.
 func (o *Observation) inheritedOutage() (outage rules.PastOutage, wait int64) {
 	started := o.Started.UnixMilli()
-	if outage = o.outageAcross(started-rules.OutagePending, started); outage.HasCrash && !o.Config.IsForExplicit {
+	outage = o.outageAcross(started-rules.OutagePending, started)
+	if isNoRestart := outage.HasCrash || outage.HasOverlap; isNoRestart && !o.Config.IsForExplicit {
 		return outage, rules.OutagePending
 	}
 	wait = o.Config.For.Milliseconds()
@@ -90,7 +91,10 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 		presumed = append(presumed, a)
 	}
 	// An operator re-creates one pod after another, so the other brokers may have returned just before this state began.
-	brokers := o.outageAcross(since, since).Brokers
+	earlier := started - o.Config.For.Milliseconds()
+	brokers := slices.Concat(o.outageAcross(earlier, earlier).Brokers, o.outageAcross(since, since).Brokers)
+	slices.Sort(brokers)
+	brokers = slices.Compact(brokers)
 	for _, id := range brokers {
 		add("brokerDown", fmt.Sprint(id), fmt.Sprintf("Broker %d is running again", id), []kafka.NodeID{id})
 	}

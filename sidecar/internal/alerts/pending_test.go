@@ -37,6 +37,9 @@ func TestOnlyARestartMakesAnOutageWait(t *testing.T) {
 		"a restart without an outage": {
 			"2", []batch{{broker(2, stopping), partition(3, "3,4")}, {broker(2, fenced)}}, "brokerDown warning 0s",
 		},
+		"a follower restarts, which needs no controlled shutdown": {
+			"3", []batch{{partition(2, "2,4"), broker(3, fenced)}}, "brokerDown critical 0s",
+		},
 		"a restarted broker catches up": {
 			"3", []batch{{broker(2, stopping), partition(3, "3,4")}, {broker(2, fenced)}, {registered}, {broker(2, unfenced)}},
 			"underMinIsr critical 0s",
@@ -79,7 +82,6 @@ func TestRecordedCauseShortensAStall(t *testing.T) {
 		"its ACL is replaced":    {10 * time.Minute, []string{fmt.Sprintf(revoked, 51), fmt.Sprintf(acl, 53, 2, "orders")}, nil},
 		"another ACL is deleted": {10 * time.Minute, []string{fmt.Sprintf(revoked, 52)}, nil},
 		"it is not steady yet":   {2 * time.Minute, []string{fmt.Sprintf(revoked, 51)}, nil},
-		"its topic is deleted":   {10 * time.Minute, []string{`RemoveTopicRecord {"topicId":"$10"}`}, []string{"topicMissing critical 45s"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(w *world) {

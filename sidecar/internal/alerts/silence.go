@@ -67,7 +67,7 @@ func (o *Observation) describe(a *notify.Alert) *api.Notification {
 	switch p := o.Sender.ProgressOf(a); {
 	case !p.DueAt.IsZero():
 		summary := "it is due in about " + humanize.Seconds(max(p.DueAt.Sub(o.now), time.Second).Milliseconds()) + " if the problem lasts"
-		if a.Pending == 0 || o.Config.IsForExplicit {
+		if o.Config.IsForExplicit {
 			summary += " (notify.for is " + humanize.Seconds(o.Config.For.Milliseconds()) + ")"
 		}
 		return &api.Notification{

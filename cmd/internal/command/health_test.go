@@ -55,7 +55,7 @@ func TestVoterLag(t *testing.T) {
 	})
 	report(metadatalog.Replication{Voter: 3})
 	require.NotContains(t, c.expect(cli.OK, "status --server $1"), "controller quorum")
-	require.Contains(t, runLine(c.expand(restart)).stdout, "The controller quorum keeps its majority")
+	require.Contains(t, unwrapped(runLine(c.expand(restart)).stdout), "UNKNOWN The quorum's majority depends on controller 3")
 
 	c.each(func(s *testSidecar) {
 		s.SetReplication([]metadatalog.Replication{{Voter: 1}, {Voter: 2, Lag: -1, SinceFetch: -1}, {Voter: 3}})

@@ -310,6 +310,8 @@ var layers = map[string]layer{
 	"test/launch":                       {why: "runs sidecars as child processes of tests and benchmarks", imports: []string{"*"}, testing: true},
 	"test/groupmember":                  {why: "runs a franz-go group member in the test process", testing: true},
 	"test/realkafka":                    {why: "starts real Kafka brokers on loopback", imports: []string{"*"}, testing: true},
+	"test/alertmanager":                 {why: "runs a real Alertmanager in tests, and receives its notifications", imports: []string{"*"}, testing: true},
+	"test/topicadmin":                   {why: "creates and reassigns topics with given replicas on real Kafka", testing: true},
 	"test/ci":                           {why: "checks the scripts that decide which tests run", testing: true},
 	"test/docs":                         {why: "checks the links in the documentation", testing: true},
 	"test/fields":                       {why: "sets every field of a struct, so that a test can name a field that was missed", testing: true},

@@ -19,6 +19,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -41,9 +42,9 @@ func TestNewerRecords(t *testing.T) {
 	s.awaitDiagnosis(injectedAt, true)
 	s.writeGroupRecord([]byte{0, 0, 0})
 	for _, c := range s.sidecars {
-		_, err := get(c.url + "/readyz")
+		_, err := launch.Get(c.url + "/readyz")
 		assert.ErrorContains(t, err, "a record of the metadata log was rejected")
-		metrics, _ := get(c.url + "/metrics")
+		metrics, _ := launch.Get(c.url + "/metrics")
 		assert.Regexp(t, `kraftside_metadata_problem\{[^}]*kind="refused"[^}]*\} 1`, string(metrics))
 		status := c.awaitStatus(t, switchedToPolling) // the history lists the switch shortly after the first poll
 		assert.Contains(t, status, "the metadata is polled")

@@ -20,6 +20,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/kraftsidebin"
+	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -135,9 +136,9 @@ func startScenario(t *testing.T, sourceFlags func(*scenario, int32) []string) *s
 	s := newScenario(t)
 	s.alertmanager, s.webhook = newReceiver(t, "Alertmanager's receiver", decodeAlertmanager), newReceiver(t, "the webhook", decodeWebhook)
 	// Compile first, so that the compiler does not compete with Kafka.
-	binary, alertmanager := kraftsidebin.Path(t), startAlertmanager(t, s.logDir, s.alertmanager.url)
+	binary, alertmanagerURL := kraftsidebin.Path(t), startAlertmanager(t, s.logDir, s.alertmanager.url)
 	s.startCluster()
-	s.startSidecars([]string{binary, binary, binary}, sourceFlags, "KRAFTSIDE_NOTIFY_ALERTMANAGER_URL="+alertmanager,
+	s.startSidecars([]string{binary, binary, binary}, sourceFlags, "KRAFTSIDE_NOTIFY_ALERTMANAGER_URL="+alertmanagerURL,
 		"KRAFTSIDE_NOTIFY_WEBHOOK_URL="+s.webhook.url+"/"+secret)
 	for group, id := range coordinators {
 		s.awaitCoordinator(group, id)
@@ -334,7 +335,7 @@ func (s *scenario) expect(r *receiver, a alert, status string, deadline time.Tim
 func (s *scenario) expectFiring(a alert, deadline time.Time, sender int32) {
 	for _, r := range s.receivers() {
 		if m, ok := s.expect(r, a, firing, deadline); ok && assert.Contains(s.t, m.link, s.sidecars[sender].url, "the sender of %s", a) {
-			_, err := get(m.link)
+			_, err := launch.Get(m.link)
 			assert.NoError(s.t, err, "the link of %s", a)
 		}
 	}

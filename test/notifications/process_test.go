@@ -5,12 +5,9 @@ package notifications
 import (
 	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -70,32 +67,18 @@ func (c *sidecar) kill(t *testing.T) {
 
 func (c *sidecar) awaitReady(t *testing.T) {
 	await.Until(t, "the sidecar is ready; see "+c.log, func() error {
-		_, err := get(c.url + "/readyz")
+		_, err := launch.Get(c.url + "/readyz")
 		return err
 	})
 }
 
 // query decodes a response of the sidecar's API.
 func query[T any](c *sidecar, path string) (out T, err error) {
-	body, err := get(c.url + path)
+	body, err := launch.Get(c.url + path)
 	if err == nil {
 		err = json.Unmarshal(body, &out)
 	}
 	return out, err
-}
-
-// get returns the body of a response with status 200.
-func get(url string) ([]byte, error) {
-	resp, err := (&http.Client{Timeout: 15 * time.Second}).Get(url)
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
-	if err == nil && resp.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", resp.Status, body)
-	}
-	return body, err
 }
 
 func freePort(t *testing.T) int {

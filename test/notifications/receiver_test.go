@@ -5,9 +5,6 @@ package notifications
 import (
 	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/test/alertmanager"
 )
 
 const (
@@ -53,11 +52,7 @@ type receiver struct {
 // newReceiver starts a receiver that converts each request body to messages with decode.
 func newReceiver(t *testing.T, name string, decode func(*testing.T, []byte) []message) *receiver {
 	r := &receiver{name: name}
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
-		body, err := io.ReadAll(req.Body)
-		if err != nil {
-			return // the sender was killed
-		}
+	r.url = alertmanager.Receive(t, func(body []byte) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for _, m := range decode(t, body) {
@@ -69,9 +64,7 @@ func newReceiver(t *testing.T, name string, decode func(*testing.T, []byte) []me
 			}
 			r.messages = append(r.messages, m)
 		}
-	}))
-	t.Cleanup(server.Close)
-	r.url = server.URL
+	})
 	return r
 }
 
@@ -103,16 +96,10 @@ func (r *receiver) count() (counts map[string]int, repeats int) {
 
 // decodeAlertmanager decodes the body of Alertmanager's webhook.
 func decodeAlertmanager(t *testing.T, body []byte) (messages []message) {
-	var notification struct {
-		Alerts []struct {
-			Status, GeneratorURL string
-			Labels, Annotations  map[string]string
-		}
-	}
-	assert.NoError(t, json.Unmarshal(body, &notification), "%s", body)
+	alerts := alertmanager.Decode(t, body)
 	// JSON escapes angle brackets, so only the decoded text can reveal a mention.
-	assert.NotContains(t, fmt.Sprint(notification), mentionGroup)
-	for _, a := range notification.Alerts {
+	assert.NotContains(t, fmt.Sprint(alerts), mentionGroup)
+	for _, a := range alerts {
 		messages = append(messages, message{
 			alert:  alert{kind: a.Labels["kind"], group: a.Labels["group"], broker: a.Labels["broker"]},
 			status: a.Status, cluster: a.Labels["cluster"], severity: a.Labels["severity"], alertname: a.Labels["alertname"],

@@ -22,6 +22,7 @@ import (
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/launch"
 )
 
 // TestClusteredAlertmanagers fires and resolves one alert at two replicas behind one DNS name. Their receiver must get
@@ -82,7 +83,7 @@ func TestClusteredAlertmanagers(t *testing.T) {
 
 // sumOfSeries returns the sum of an Alertmanager's series whose text starts with prefix.
 func sumOfSeries(base, prefix string) (sum int, err error) {
-	text, err := get(base + "/metrics")
+	text, err := launch.Get(base + "/metrics")
 	for _, match := range regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(prefix)+`\S* (\d+)$`).FindAllSubmatch(text, -1) {
 		value, _ := strconv.Atoi(string(match[1])) // the pattern allows only digits
 		sum += value

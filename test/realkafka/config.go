@@ -42,6 +42,8 @@ type Config struct {
 	EditController func(id int32, properties map[string]string)
 	// JavaOptions follow and override the default JVM options, which favor fast startup and a small footprint.
 	JavaOptions []string
+	// ServerOptions, if not nil, returns further JVM options for one server, such as a Java agent with its own port.
+	ServerOptions func(id int32) []string
 	// LogDirs is the number of log directories per broker. Zero means 1. The first one holds the metadata log.
 	LogDirs int
 	// StaticQuorum lists the voters in the configuration, as before Kafka 3.9, instead of in the metadata log. It

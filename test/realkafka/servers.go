@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -197,7 +198,11 @@ func (c *Cluster) run(n *node, options ...StartOption) error {
 	if n.java != nil {
 		java = *n.java
 	}
-	return n.start(java.server(n, c.config.JavaOptions...))
+	javaOptions := c.config.JavaOptions
+	if c.config.ServerOptions != nil {
+		javaOptions = slices.Concat(javaOptions, c.config.ServerOptions(n.id))
+	}
+	return n.start(java.server(n, javaOptions...))
 }
 
 // waitReady waits until every server that should be running has started and the running brokers all see each other.

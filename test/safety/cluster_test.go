@@ -5,19 +5,15 @@ package safety
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
-	"maps"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -25,6 +21,7 @@ import (
 	"github.com/kraftside/kraftside/test/kraftsidebin"
 	"github.com/kraftside/kraftside/test/launch"
 	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/topicadmin"
 )
 
 const (
@@ -103,18 +100,7 @@ type topic struct {
 func (t topic) String() string { return fmt.Sprintf("%s %v min %d", t.name, t.replicas, t.minISR) }
 
 func (c *cluster) create(t topic) {
-	one := kmsg.NewCreateTopicsRequestTopic()
-	one.Topic, one.NumPartitions, one.ReplicationFactor = t.name, -1, -1
-	one.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: kmsg.StringPtr(strconv.Itoa(t.minISR))}}
-	for partition, replicas := range t.replicas {
-		assignment := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: replicas}
-		one.ReplicaAssignment = append(one.ReplicaAssignment, assignment)
-	}
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = append(request.Topics, one)
-	response, err := request.RequestWith(c.ctx(), c.client)
-	c.must(err)
-	require.NoError(c.t, kerr.ErrorForCode(response.Topics[0].ErrorCode), "create %v", t)
+	c.must(topicadmin.Create(c.ctx(), c.client, t.name, t.minISR, t.replicas))
 }
 
 func (c *cluster) delete(topic string) {
@@ -122,19 +108,8 @@ func (c *cluster) delete(topic string) {
 	c.must(err)
 }
 
-// describe returns a topic's partitions in order, bypassing the client's cache. It returns nil if the request fails.
 func (c *cluster) describe(topic string) []kmsg.MetadataResponseTopicPartition {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-	defer cancel()
-	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
-	response, err := request.RequestWith(ctx, c.client)
-	if err != nil || len(response.Topics) != 1 {
-		return nil
-	}
-	partitions := response.Topics[0].Partitions
-	slices.SortFunc(partitions, func(a, b kmsg.MetadataResponseTopicPartition) int { return int(a.Partition - b.Partition) })
-	return partitions
+	return topicadmin.Describe(c.client, topic)
 }
 
 // partitions is like describe, but retries until the topic exists.
@@ -203,61 +178,19 @@ func (c *cluster) preload(t topic, bytes int) {
 }
 
 func (c *cluster) reassign(topic string, targets [][]int32) {
-	var request kadm.AlterPartitionAssignmentsReq
-	for partition, replicas := range targets {
-		request.Assign(topic, int32(partition), replicas)
-	}
-	response, err := c.admin.AlterPartitionAssignments(c.ctx(), request)
-	c.must(errors.Join(err, response.Error()))
+	c.must(topicadmin.Reassign(c.ctx(), c.admin, topic, targets))
 }
 
-// isReassigned reports whether a topic's reassignment is complete. Matching replicas do not show that, because Kafka lists
-// a new replica as soon as it starts copying.
 func (c *cluster) isReassigned(topic string, targets [][]int32) bool {
-	return slices.EqualFunc(c.describe(topic), targets, func(p kmsg.MetadataResponseTopicPartition, replicas []int32) bool {
-		return slices.Equal(p.Replicas, replicas) && len(p.ISR) == len(replicas)
-	})
+	return topicadmin.IsReassigned(c.client, topic, targets)
 }
 
-// throttle limits the replication of a topic to its new replicas, as kafka-reassign-partitions.sh --throttle does.
 func (c *cluster) throttle(t topic, targets [][]int32, bytesPerSecond int, brokers []int32) {
-	var leaders, followers []string
-	for partition, replicas := range t.replicas {
-		for _, id := range replicas {
-			leaders = append(leaders, fmt.Sprintf("%d:%d", partition, id))
-		}
-		for _, id := range without(targets[partition], replicas...) {
-			followers = append(followers, fmt.Sprintf("%d:%d", partition, id))
-		}
-	}
-	c.checkAltered(c.admin.AlterTopicConfigs(c.ctx(), alterations(kadm.SetConfig, map[string]string{
-		"leader.replication.throttled.replicas":   strings.Join(leaders, ","),
-		"follower.replication.throttled.replicas": strings.Join(followers, ","),
-	}), t.name))
-	c.alterRates(kadm.SetConfig, bytesPerSecond, brokers)
+	c.must(topicadmin.Throttle(c.ctx(), c.admin, t.name, t.replicas, targets, bytesPerSecond, brokers))
 }
 
-func (c *cluster) removeThrottle(brokers []int32) { c.alterRates(kadm.DeleteConfig, 0, brokers) }
-
-func (c *cluster) alterRates(op kadm.IncrementalOp, bytesPerSecond int, brokers []int32) {
-	rate := strconv.Itoa(bytesPerSecond)
-	rates := alterations(op, map[string]string{"leader.replication.throttled.rate": rate, "follower.replication.throttled.rate": rate})
-	c.checkAltered(c.admin.AlterBrokerConfigs(c.ctx(), rates, brokers...))
-}
-
-func alterations(op kadm.IncrementalOp, values map[string]string) (all []kadm.AlterConfig) {
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		all = append(all, kadm.AlterConfig{Op: op, Name: name, Value: kadm.StringPtr(values[name])})
-	}
-	return all
-}
-
-func (c *cluster) checkAltered(responses kadm.AlterConfigsResponses, err error) {
-	c.t.Helper()
-	c.must(err)
-	for _, response := range responses {
-		require.NoError(c.t, response.Err, response.ErrMessage)
-	}
+func (c *cluster) removeThrottle(brokers []int32) {
+	c.must(topicadmin.RemoveThrottle(c.ctx(), c.admin, brokers))
 }
 
 func (c *cluster) hasExited(broker int32) bool {

@@ -1,0 +1,43 @@
+package alertmanager
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// Alert is one alert in the body of Alertmanager's webhook.
+type Alert struct {
+	// Status is "firing" or "resolved".
+	Status string
+	// Fingerprint identifies the alert's label set.
+	Fingerprint string
+	// GeneratorURL is the link that the alert's sender provided.
+	GeneratorURL        string
+	Labels, Annotations map[string]string
+}
+
+// Decode returns the alerts in the body of Alertmanager's webhook. It fails the test if the body is not JSON.
+func Decode(t testing.TB, body []byte) []Alert {
+	var notification struct{ Alerts []Alert }
+	assert.NoError(t, json.Unmarshal(body, &notification), "%s", body)
+	return notification.Alerts
+}
+
+// Receive serves a webhook on the loopback interface until the test ends, and returns its URL. It passes each complete
+// request body to handle, possibly concurrently.
+func Receive(t testing.TB, handle func(body []byte)) string {
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
+		body, err := io.ReadAll(req.Body)
+		if err != nil {
+			return // the sender was killed
+		}
+		handle(body)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}

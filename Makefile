@@ -181,6 +181,10 @@ many-producers: ## measure the write latency of a partition with 200,000 produce
 notifications: ## count the notifications of three sidecars at a real Alertmanager and a webhook, during incidents on real Kafka (31 minutes; logs go to bin/notifications)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -v ./test/notifications
 
+paging: ## compare the notifications of kraftside and Prometheus during faults on real Kafka (35 minutes; EXPORTER=path to kafka_exporter; ONLY=events; results go to bin/paging)
+	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 2h -v ./test/paging -only '$(ONLY)' \
+		-kafka-exporter $(if $(EXPORTER),$(abspath $(EXPORTER)),kafka_exporter) $(FLAGS)
+
 scenarios: ## play the scenarios of test/scenarios with real clients on real Kafka, and discard the recordings (needs root; 250 minutes; BATCH=name for one batch)
 	$(TEST) -tags $(TAGS),e2e,detectors -count 1 -timeout 5h -v -run '^TestRecord$$/^$(or $(BATCH),.*)$$' ./test/scenarios $(RECORD)
 

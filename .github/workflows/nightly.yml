@@ -13,9 +13,9 @@ jobs:
       suites: ${{ steps.list.outputs.suites }}
     steps:
       - uses: actions/checkout@v4
-      # The omitted suites need Debian's packages, not Ubuntu's.
+      # The omitted suites need Debian's packages, not Ubuntu's. paging also needs kafka_exporter.
       - id: list
-        run: echo "suites=$(.ci/all --list | jq -Rnc '[inputs] - ["test-node", "test-pods", "test-cgroup2"]')" >>"$GITHUB_OUTPUT"
+        run: echo "suites=$(.ci/all --list | jq -Rnc '[inputs] - ["test-node", "test-pods", "test-cgroup2", "paging"]')" >>"$GITHUB_OUTPUT"
   # Together, the suites exceed GitHub's limit of six hours for a job.
   suite:
     name: ${{ matrix.suite }}

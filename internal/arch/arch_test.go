@@ -328,6 +328,7 @@ var layers = map[string]layer{
 	"test/simcluster":                   {why: "serves a recorded cluster over Kafka's protocol in simulated time", imports: []string{"*"}, testing: true},
 	"test/score":                        {why: "replays recorded scenarios to real sidecars, and grades them against the truth (make score)", imports: []string{"*"}, testing: true},
 	"test/notifications":                {why: "counts notifications at a real Alertmanager during incidents on real Kafka (make notifications)", imports: []string{"*"}, testing: true},
+	"test/paging":                       {why: "compares notifications with Prometheus's during faults on real Kafka (make paging)", imports: []string{"*"}, testing: true},
 	"test/safety":                       {why: "checks the verdicts of whatif against clients on real Kafka (make safety)", imports: []string{"*"}, testing: true},
 	"test/situations":                   {why: "reproduces operational incidents, and checks the output against Kafka's tools", imports: []string{"*"}, testing: true},
 	"test/supervision":                  {why: "kills and starves the processes of run --follow-config, and checks that the first one stays up", imports: []string{"*"}, testing: true},

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/test/await"
 	"github.com/kraftside/kraftside/test/groupmember"
@@ -112,9 +113,19 @@ func (a *application) startMember(clientID string) (*groupmember.Member, <-chan 
 		}
 	}
 	options := append(a.cluster.clientOptions(a.group), kgo.ClientID(clientID), kgo.ConsumerGroup(a.group),
-		kgo.ConsumeTopics(a.topic), kgo.AutoCommitMarks())
+		kgo.ConsumeTopics(a.topic), kgo.AutoCommitMarks(), kgo.WithHooks(fetchPacer{}))
 	member, err := groupmember.Start(handle, options...)
 	return member, crashed, err
+}
+
+// fetchPacer limits a member to ten fetches per second and broker. franz-go repeats a denied fetch without a backoff, which
+// would take the CPU from Kafka.
+type fetchPacer struct{}
+
+func (fetchPacer) OnBrokerRead(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+	if kmsg.Key(key) == kmsg.Fetch {
+		time.Sleep(100 * time.Millisecond)
+	}
 }
 
 // send writes a message to the first partition of the application's topic.

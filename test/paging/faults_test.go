@@ -29,8 +29,6 @@ const (
 const (
 	// shortHold covers the broker session timeout, a scrape, and the two evaluations that a "for" of 10 s needs.
 	shortHold = 105 * time.Second
-	// warningHold also covers notify.for, which a broker outage without unavailable partitions waits for.
-	warningHold = 150 * time.Second
 	// longHold covers the rules with a "for" of 3 minutes, and unexplainedTarget.
 	longHold = 245 * time.Second
 	// silenceHold covers NoMessageForTooLong.
@@ -89,7 +87,7 @@ func clusterFaults() []*event {
 				require.NoError(t, b.Resume(2))
 				b.awaitRecovery(t)
 			},
-			hold: warningHold, names: broker("2"),
+			hold: shortHold, names: broker("2"),
 		},
 		{
 			name: "under-min-isr", title: "A broker is killed; partitions fall below `min.insync.replicas`", slot: alone,

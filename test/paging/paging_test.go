@@ -20,7 +20,7 @@ import (
 
 var (
 	only          = flag.String("only", "", "play only the events whose name matches this regular expression")
-	warmUp        = flag.Duration("warm-up", 330*time.Second, "time from the first commits to the first fault; a group is steady after 5m")
+	warmUp        = flag.Duration("warm-up", 6*time.Minute, "time from the first commits to the first fault; a group is steady after 5m")
 	minimumHold   = flag.Duration("hold", 0, "leave every fault in place for at least this long")
 	kafkaExporter = flag.String("kafka-exporter", "kafka_exporter", "the kafka_exporter binary")
 )

@@ -24,8 +24,6 @@ import (
 type alert struct {
 	alertmanager.Alert
 	receivedAt time.Time
-	// notification numbers the request that delivered the alert. Alerts that were grouped share it.
-	notification int
 }
 
 // String returns the text in which an alert may name a broker or a cause. It omits kraftside's remedy, which also lists
@@ -43,10 +41,9 @@ type pager struct {
 	name string
 	url  string // the base URL of Alertmanager
 
-	mu       sync.Mutex
-	requests int
-	alerts   []alert
-	active   map[string]alert // the firing alerts, by fingerprint
+	mu     sync.Mutex
+	alerts []alert
+	active map[string]alert // the firing alerts, by fingerprint
 }
 
 // startPager starts an Alertmanager that groups alerts by name, so that a rule that fires for many partitions sends one
@@ -77,14 +74,13 @@ func startPager(t *testing.T, dir, name string) *pager {
 func (p *pager) record(now time.Time, received []alertmanager.Alert) (began []alert) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.requests++
 	for _, r := range received {
 		_, isActive := p.active[r.Fingerprint]
 		switch {
 		case r.Status == "resolved":
 			delete(p.active, r.Fingerprint)
 		case !isActive:
-			a := alert{Alert: r, receivedAt: now, notification: p.requests}
+			a := alert{Alert: r, receivedAt: now}
 			p.active[r.Fingerprint] = a
 			began = append(began, a)
 		}

@@ -16,6 +16,10 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
+// sameNotification is the time within which requests count as one notification. With its short timers, Alertmanager sometimes
+// splits the alerts of one rule evaluation between two requests.
+const sameNotification = 3 * time.Second
+
 // report prints the tables, and saves them together with the alerts behind each row.
 func (b *bench) report(t *testing.T) {
 	tables := b.faultTable() + "\n" + b.routineTable()
@@ -75,14 +79,19 @@ func target(e *event) string {
 
 // count returns the number of notifications, followed by the number of alerts if some were grouped.
 func count(alerts []alert) string {
-	notifications := map[int]bool{}
+	notifications := 0
+	latest := map[string]time.Time{} // by alert name
 	for _, a := range alerts {
-		notifications[a.notification] = true
+		name := a.Labels["alertname"]
+		if a.receivedAt.Sub(latest[name]) > sameNotification {
+			notifications++
+			latest[name] = a.receivedAt
+		}
 	}
-	if len(notifications) == len(alerts) {
+	if notifications == len(alerts) {
 		return fmt.Sprint(len(alerts))
 	}
-	return fmt.Sprintf("%d (%d alerts)", len(notifications), len(alerts))
+	return fmt.Sprintf("%d (%d alerts)", notifications, len(alerts))
 }
 
 func countBySeverity(alerts []alert) string {
@@ -109,7 +118,7 @@ func namesIt(e *event, alerts []alert) string {
 		return "–"
 	case i < 0:
 		return "no"
-	case alerts[i].notification == alerts[0].notification:
+	case alerts[i].receivedAt.Sub(alerts[0].receivedAt) <= sameNotification:
 		return "yes"
 	}
 	return "after " + seconds(alerts[i].receivedAt.Sub(e.injectedAt))

@@ -89,7 +89,9 @@ func (s *Server) copying(ctx context.Context, v *pipeline.View, changes []whatif
 	for i := 0; s.o.Disks != nil && i < len(c.Brokers); i++ {
 		b := &c.Brokers[i]
 		registered, exists := v.Image.Cluster().Broker(b.Broker)
-		if isOwn := v.Scope == pipeline.All || b.Broker == v.NodeID; isOwn && b.IsDestination && exists && !registered.Fenced {
+		isOwn := v.Scope == pipeline.All || b.Broker == v.NodeID
+		isRunning := exists && !registered.Fenced
+		if isOwn && b.IsDestination && isRunning {
 			b.Volumes = safety.Volumes(s.o.Disks(ctx, b.Broker))
 		}
 	}

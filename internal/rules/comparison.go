@@ -136,7 +136,7 @@ func (q *inquiry) onsetUnder(t *tenure, p partition) onsetKind {
 	return underOldMembers
 }
 
-// isTotal reports whether the whole group stopped at once.
+// isTotal reports whether the whole group stopped at the same time.
 func (c *comparison) isTotal() bool { return len(c.first) > 0 && len(c.spared) == 0 }
 
 // stoppedBeforeHandover reports whether several members had stopped before any of them got another's partitions. One message stops

@@ -9,7 +9,7 @@ import (
 // This file compares how long the owners of a stalled partition have lasted with the timers that can end a membership.
 
 const (
-	// shortLife is the time within which a process fails at once. It covers a rebalance, a first fetch and a few retries.
+	// shortLife is the time within which a process fails on startup. It covers a rebalance, a first fetch and a few retries.
 	shortLife = 15 * second
 	// minAttempts is the number of failed attempts that make a pattern. A single departure may be an unrelated restart.
 	minAttempts = 2

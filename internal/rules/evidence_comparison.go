@@ -89,7 +89,7 @@ var oneMessageFits = &question{currentState, func(q *inquiry) fact {
 	switch c := q.compared(); {
 	case !c.isTotal():
 	case c.stoppedBeforeHandover():
-		return refuted("Several members stopped at once, which one message cannot cause")
+		return refuted("Several members stopped together, which one message cannot cause")
 	case c.failsDifferently():
 		return refuted("The new members fail in another way than the old ones did")
 	case q.wasDeployed():
@@ -98,7 +98,7 @@ var oneMessageFits = &question{currentState, func(q *inquiry) fact {
 	return q.ask(stopsAtMessage)
 }}
 
-// failsEverywhere reports whether the whole group stopped at once, and its owners keep failing without being slow.
+// failsEverywhere reports whether the whole group stopped together, and its owners keep failing without being slow.
 func (c *comparison) failsEverywhere() bool {
 	return c.isTotal() && c.isLooping() && !c.attemptsAll(tenure.endsWithPollInterval)
 }
@@ -147,7 +147,7 @@ func (q *inquiry) leftCaughtUp(ageOf func(partition) int64) bool {
 	})
 }
 
-// allBlocked is true if several members that had not changed stopped at once, and are still running.
+// allBlocked is true if several members that had not changed stopped together, and are still running.
 var allBlocked = &question{currentState, func(q *inquiry) fact {
 	c := q.compared()
 	isSteady := len(c.successors) == 0 && c.onset == underOldMembers && q.hasSteadyMembers()

@@ -11,7 +11,7 @@ var frameworkHypotheses = []hypothesis{{
 	Name: "connectTaskFailed", Title: "a failed connector task", Symptoms: symptoms{cannotJoin}, Place: inApplication, Frequency: common,
 	Only: lacksConnectorStatus, Check: checkConnector,
 }, {
-	// Several running tasks stopped at once. Suspected for any sink that is stalled in all partitions. A task that retries a write
+	// Several running tasks stopped together. Suspected for any sink that is stalled in all partitions. A task that retries a write
 	// stays RUNNING.
 	Name: "sinkBlocked", Title: "a sink that cannot write", Symptoms: symptoms{stalled}, Place: inApplication, Frequency: common,
 	Only: isStalledSink, Compared: sinkBlockedEverywhere,

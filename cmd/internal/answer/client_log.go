@@ -209,7 +209,11 @@ func (e *Explanation) logPatterns(p *parts) {
 		if pattern.IsQuoted || isInAnswer || shown == maxShown {
 			continue
 		}
-		p.add(label, describePattern(clock, pattern, log)+map[bool]string{true: ":", false: "."}[log.HasText])
+		end := "."
+		if log.HasText {
+			end = ":"
+		}
+		p.add(label, describePattern(clock, pattern, log)+end)
 		p.quote(pattern.Line)
 		label = ""
 		shown++

@@ -87,7 +87,10 @@ func TestClientLogIsSearchedWithoutProblem(t *testing.T) {
 func TestNewFailureAtInfoIsQuoted(t *testing.T) {
 	var log strings.Builder
 	for minute := range 20 {
-		status := map[bool]int{true: 200, false: 401}[minute < 10]
+		status := 200
+		if minute >= 10 {
+			status = 401
+		}
 		fmt.Fprintf(&log, "2020-01-01T00:%02d:00Z INFO the sink returned %d\n", minute, status)
 	}
 	path := filepath.Join(t.TempDir(), "app.log")

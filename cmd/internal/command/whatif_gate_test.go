@@ -50,7 +50,8 @@ func TestWaitEndsOnceARestartStaysSafe(t *testing.T) {
 			waiter := safetyWaiter{limit: time.Minute, mustSettle: true, log: &log, predict: func(context.Context) (*answer.Whatif, error) {
 				result := left[0]
 				left = left[min(1, len(left)-1):]
-				if code, isError := map[string]cli.Code{"failed": cli.Failed, "missing": cli.NotFound}[result]; isError {
+				codes := map[string]cli.Code{"failed": cli.Failed, "missing": cli.NotFound}
+				if code, isError := codes[result]; isError {
 					return nil, cli.Errorf(code, "%s", result)
 				}
 				return &answer.Whatif{Safety: &api.Safety{Verdict: result, Reason: result}}, nil

@@ -163,7 +163,10 @@ func (c *Cluster) roll(p plan) (all []check) {
 			"start it first"))
 	}
 	if restarts := c.Health.RestartsWith(c.Quorum); len(restarts) > 0 {
-		name := map[bool]string{true: quorum, false: availability}[restarts[0].LosesQuorum]
+		name := availability
+		if restarts[0].LosesQuorum {
+			name = quorum
+		}
 		all = append(all, unsafe(name, fmt.Sprintf("restarting broker %d causes an outage", restarts[0].Broker),
 			fmt.Sprintf("run kraftside whatif --restart-broker %d for the details", restarts[0].Broker)))
 	}

@@ -19,7 +19,10 @@ func (f *Facts) unconsumed() (all []check) {
 		var behind []string
 		for _, u := range d.Groups {
 			if u.Messages != nil && *u.Messages > 0 {
-				bound := map[bool]string{true: "at least "}[u.Problem != ""]
+				bound := ""
+				if u.Problem != "" {
+					bound = "at least "
+				}
 				behind = append(behind, fmt.Sprintf("%s%s of group %s", bound, humanize.Count(*u.Messages, "unconsumed message"), humanize.Name(u.Group)))
 			}
 		}

@@ -159,8 +159,14 @@ func Prefer(a, b *api.Safety) *api.Safety {
 			return 1
 		case s.Verdict == Unknown && slices.ContainsFunc(s.Checks, func(c check) bool { return c.Name == problems && c.Verdict != Safe }):
 			return 4
+		case s.Verdict == Unknown:
+			return 2
+		case s.Verdict == Safe:
+			return 3
+		case s.Verdict == Unsafe:
+			return 5
 		}
-		return map[string]int{Unknown: 2, Safe: 3, Unsafe: 5}[s.Verdict]
+		return 0
 	}
 	if rank(b) > rank(a) {
 		return b

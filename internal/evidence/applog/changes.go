@@ -67,7 +67,8 @@ func (c *comparison) soundsBad(h *history) bool {
 	hasFailedStatus := slices.ContainsFunc(h.series, func(s series) bool {
 		return len(s.statuses) == 1 && s.statuses[0].id >= lowestFailure && s.statuses[0].count >= minRepeats
 	})
-	return h.level >= logline.Warn || affirms(c.folded, badWords) || affirms(c.folded, lossWords) || hasFailedStatus && namesStatus(c.folded)
+	hasBadWord := affirms(c.folded, badWords) || affirms(c.folded, lossWords)
+	return h.level >= logline.Warn || hasBadWord || hasFailedStatus && namesStatus(c.folded)
 }
 
 var statusWords = bytes.Fields([]byte("http status code respon returned"))
@@ -213,7 +214,8 @@ func (c *comparison) jump(h *history, place []placedSeries) candidate {
 				continue
 			}
 			found.occurrences.merge(s.in.actual(class.burst))
-			if lowestBits = min(lowestBits, class.id); class.id > highestBits {
+			lowestBits = min(lowestBits, class.id)
+			if class.id > highestBits {
 				highestBits, found.example = class.id, s.largest
 			}
 		}

@@ -153,7 +153,8 @@ func (c *comparison) mayLead(one *candidate, report *Report) bool {
 		isFrequent := one.occurrences.pace() <= maxLinesPerFailure*max(1, one.all.pace())
 		isFailure := one.kind == NewStatus && isFrequent || one.kind == NewLine && c.soundsBad(one.history)
 		lasts := one.occurrences.count >= minRepeats && c.continues(one.occurrences)
-		return isFailure && lasts && one.level <= logline.Info && !one.isChatter && report.Concern < RecentErrors
+		isOverlooked := one.level <= logline.Info && report.Concern < RecentErrors
+		return isFailure && lasts && isOverlooked && !one.isChatter
 	}
 	if len(report.Quotes) == 0 {
 		return one.score >= leadScore
@@ -171,7 +172,8 @@ func (c *comparison) patternOf(one *candidate, withText bool) Pattern {
 	for _, t := range one.parts {
 		sources[t.stream.file.name+"\n"+t.stream.source] = true
 	}
-	if p.Sources = len(sources); one.kind == LastLine {
+	p.Sources = len(sources)
+	if one.kind == LastLine {
 		p.Sources = 1
 	}
 	if !one.isUndated || one.kind == LastLine {

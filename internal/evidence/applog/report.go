@@ -133,7 +133,7 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 			if !report.HasProblem {
 				report.Concern = max(report.Concern, o.concern())
 			}
-		case o.cluster != nil && report.Older == nil && o.isChronic() && (o.concern() == OngoingErrors || o.concern() == RecentErrors):
+		case o.cluster != nil && report.Older == nil && o.isChronic() && slices.Contains([]Concern{OngoingErrors, RecentErrors}, o.concern()):
 			report.Older = new(o.quote(withText))
 			quoted = append(quoted, o.cluster.template)
 		}
@@ -163,7 +163,8 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 func (report *Report) leadWithOngoingError() {
 	q := report.Quotes
 	ongoing := slices.IndexFunc(q, func(q Quote) bool { return q.Since != 0 && !q.HasStopped && !q.Kind.IsRoutine() })
-	if report.HasProblem && ongoing > 0 && q[0].HasStopped && !q[0].IsLinked && !q[0].IsCrash {
+	isFirstOver := ongoing > 0 && q[0].HasStopped
+	if report.HasProblem && isFirstOver && !q[0].IsLinked && !q[0].IsCrash {
 		q[0], q[ongoing] = q[ongoing], q[0]
 	}
 }

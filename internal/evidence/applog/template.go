@@ -126,7 +126,8 @@ func (s *stream) addToTemplate() {
 	if t == nil {
 		t = s.templateFor(key, mix(s.shape.outline, kind), line)
 	}
-	if e.template = t.hash; s.opening.stream == nil && !e.isBound {
+	e.template = t.hash
+	if s.opening.stream == nil && !e.isBound {
 		s.opening = t.templateKey
 	}
 	s.notePredecessor(t)
@@ -163,7 +164,8 @@ func (s *stream) notePredecessor(t *template) {
 	}
 	last, p := s.lastOfApplication, &t.before
 	mayBeginRun := t.templateKey == s.opening || silence >= restartSilence
-	if !mayBeginRun || last == nil || last == t || last.form != t.form || last.lastEntry < t.lastEntry {
+	followsOther := last != nil && last != t && last.form == t.form
+	if !mayBeginRun || !followsOther || last.lastEntry < t.lastEntry {
 		return
 	}
 	if p.votes == 0 && p.hash != last.hash {

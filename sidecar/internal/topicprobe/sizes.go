@@ -79,7 +79,8 @@ func (s *Sizer) Sizes(ctx context.Context, v *pipeline.View, topics []image.Topi
 	all := make(api.LeaderSizes)
 	for _, one := range s.measure(ctx, v, led) {
 		sum := all[one.Topic]
-		if sum.Problem = cmp.Or(sum.Problem, one.problem); one.bytes >= 0 {
+		sum.Problem = cmp.Or(sum.Problem, one.problem)
+		if one.bytes >= 0 {
 			sum.Bytes += one.bytes
 			sum.Partitions++
 		}
@@ -99,7 +100,8 @@ func (s *Sizer) PartitionSizes(ctx context.Context, v *pipeline.View, partitions
 	}
 	all := make(map[lag.Partition]int64)
 	for _, one := range s.measure(ctx, v, led) {
-		if problem = cmp.Or(problem, one.problem); one.bytes >= 0 {
+		problem = cmp.Or(problem, one.problem)
+		if one.bytes >= 0 {
 			all[one.Partition] = one.bytes
 		}
 	}

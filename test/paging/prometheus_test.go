@@ -92,8 +92,9 @@ func awaitSeries(t *testing.T, prometheus string) {
 		"kafka_controller_kafkacontroller_activecontrollercount":  3,
 		"kafka_controller_kafkacontroller_offlinepartitionscount": 3,
 		"kafka_topic_partition_under_replicated_partition":        (len(services) + 1) * partitions,
-		"kafka_topic_partition_current_offset":                    (len(services) + 1) * partitions,
-		"kafka_consumergroup_lag":                                 len(services) * partitions,
+		// With only one sample, NoMessageForTooLong would fire as soon as an event delays the second one.
+		"changes(kafka_topic_partition_current_offset[10m]) > 0": (len(services) + 1) * partitions,
+		"kafka_consumergroup_lag":                                len(services) * partitions,
 	} {
 		await.Until(t, fmt.Sprintf("Prometheus has %d series of %s", want, metric), func() error {
 			time.Sleep(500 * time.Millisecond) // limits the load on Prometheus

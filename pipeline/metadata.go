@@ -92,7 +92,7 @@ type metadataTail struct {
 	progress    metadatalog.Progress
 	voters      metadatalog.VoterSet
 	replication []metadatalog.Replication
-	numVoters   int // see View.NumVoters
+	numVoters   int   // see View.NumVoters
 	refused     error // why replay is stopped at a record, or nil
 	abandonedAt error // the value of refused when polls took the place of the log, or nil
 	skipped     skippedTypes

@@ -132,7 +132,8 @@ func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, 
 		default:
 			f.Checked = append(f.Checked, safety.Firsthand(d.Checks)...)
 		}
-		if sizes.Add(d.Sizes); f.Copying != nil && broker != v.NodeID {
+		sizes.Add(d.Sizes)
+		if f.Copying != nil && broker != v.NodeID {
 			f.Copying.Add(d.Copying)
 		}
 	}

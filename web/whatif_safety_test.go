@@ -141,7 +141,7 @@ func TestSafety(t *testing.T) {
 			plan: restart, minISR: "1", records: []string{fmt.Sprintf(fenced, 3)}, change: withVoters,
 			verdict: "unknown", check: "quorum", reason: "depends on controller 3, whose broker is down",
 		},
-		"a restart after that of the lagging replica": {
+		"a restart after the lagging replica has restarted": {
 			plan: `[{"kind":"restartBroker","broker":3},{"kind":"restartBroker","broker":1}]`, isr: "1,2", minISR: "1", verdict: "safe",
 		},
 		"a restart after a reordering": {

@@ -90,7 +90,7 @@ func (b *bench) play(t *testing.T, e *event) {
 	})
 }
 
-// awaitResolution keeps an event's alerts from hiding those of the next event. An alert that keeps firing fails the event,
+// awaitResolution keeps an event's alerts from hiding the next event's. An alert that keeps firing fails the event,
 // but not the rest of the run.
 func (b *bench) awaitResolution(t *testing.T, e *event) {
 	deadline := time.Now().Add(resolutionLimit)

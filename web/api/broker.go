@@ -71,7 +71,7 @@ func NewBrokerList(m *image.MetadataImage) BrokerList {
 	return l
 }
 
-// AddDetail sets each broker's detail, with one pass over all partitions. now is in Unix milliseconds.
+// AddDetail sets each broker's detail, in a single scan of all partitions. now is in Unix milliseconds.
 func (l BrokerList) AddDetail(m *image.MetadataImage, witnesses testimony.Snapshot, now int64) {
 	details := make(map[kafka.NodeID]*BrokerDetail, len(l.Brokers))
 	for i := range l.Brokers {

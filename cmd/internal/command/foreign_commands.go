@@ -83,7 +83,7 @@ func foreignHint(words []string) string {
 	return ""
 }
 
-// commandWords returns the words of a command and its subcommand, such as those of kafka-consumer-groups.sh or describe topic/orders.
+// commandWords returns the words of a command and its subcommand, as in kafka-consumer-groups.sh or describe topic/orders.
 // Later arguments are names.
 func commandWords(args []string) (words []string) {
 	for _, arg := range args[:min(len(args), 2)] {

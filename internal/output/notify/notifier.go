@@ -194,7 +194,8 @@ func (n *Notifier) apply(active []Alert, statuses map[Key]Status, endings map[Ke
 		// The problem may have had no incident at first.
 		c := cmp.Or(n.pending[a.pendingKey()], n.pending[a.Key], &candidate{firstSeen: now})
 		c.see(&a, now, n.updatedAt)
-		if n.pending[a.pendingKey()] = c; n.start(a, c, now) {
+		n.pending[a.pendingKey()] = c
+		if n.start(a, c, now) {
 			delete(n.pending, a.pendingKey())
 			changed = true
 		}

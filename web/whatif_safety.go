@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/image"
@@ -145,8 +144,9 @@ func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, 
 		name := topics[i].Name()
 		hasGroups := slices.ContainsFunc(f.Deleted, func(d api.DeletedTopic) bool { return d.Topic == name && len(d.Groups) > 0 })
 		deleted := safety.DeletedTopic{Name: name, HasGroups: hasGroups, Traffic: traffic, Size: sizes.Of(topics[i])}
-		policy, _ := v.Image.Configs().Get(image.ConfigResource{Type: image.TopicConfig, Name: name}, "cleanup.policy")
-		deleted.IsCompacted = strings.Contains(policy, "compact")
+		first := image.Partition{Leader: kafka.NoNode}
+		topics[i].Partition(0, &first)
+		deleted.IsCompacted = configsOf(v).Retention(name, first.Leader).Compact
 		f.Checked = append(f.Checked, deleted.Check()...)
 	}
 }

@@ -164,6 +164,11 @@ func TestSafety(t *testing.T) {
 			plan: `[{"kind":"deleteTopic","topic":"orders"}]`, records: []string{topicConfig("orders", "cleanup.policy", "compact")},
 			verdict: "unknown", reason: "is compacted",
 		},
+		"deleting a topic that is compacted by default": {
+			plan:    `[{"kind":"deleteTopic","topic":"orders"}]`,
+			records: []string{`ConfigRecord {"resourceType":4,"resourceName":"","name":"log.cleanup.policy","value":"compact"}`},
+			verdict: "unknown", reason: "is compacted",
+		},
 
 		"a move":             {plan: move, verdict: "safe", cost: "copies 10.0 GiB to 1 new replica, without a throttle"},
 		"a throttled move":   {plan: reassigning("1,2,4", fmt.Sprint(10<<20)), verdict: "safe", cost: "about 17 min"},

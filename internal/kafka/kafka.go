@@ -47,6 +47,15 @@ const TransactionsTopic = "__transaction_state"
 // ShareStateTopic holds the delivery state of share groups. Kafka creates it for the first share group.
 const ShareStateTopic = "__share_group_state"
 
+// RemoteLogTopic lists the segments that are in tiered storage.
+const RemoteLogTopic = "__remote_log_metadata"
+
+// IsStateTopic reports whether the brokers keep their own state in a topic. They locate that state by the topic's partition count,
+// and replay all of it when a partition's leader changes.
+func IsStateTopic(name string) bool {
+	return name == OffsetsTopic || name == TransactionsTopic || name == ShareStateTopic || name == RemoteLogTopic
+}
+
 // MetadataTopicID is the fixed topic ID of the KRaft metadata log (Uuid.METADATA_TOPIC_ID).
 var MetadataTopicID = UUID{15: 1}
 

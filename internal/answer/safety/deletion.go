@@ -54,9 +54,6 @@ type DeletedTopic struct {
 	Size                   *api.TopicSize
 }
 
-// ownTopics holds the state of Kafka's coordinators, and of tiered storage.
-var ownTopics = []string{kafka.OffsetsTopic, "__transaction_state", "__share_group_state", "__remote_log_metadata"}
-
 // recentWrite is how long after its last message a topic counts as being in use, in milliseconds.
 const recentWrite = 5 * 60_000
 
@@ -64,7 +61,7 @@ const recentWrite = 5 * 60_000
 func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	topic, traffic := "topic "+humanize.Name(d.Name), d.Traffic
 	switch {
-	case slices.Contains(ownTopics, d.Name):
+	case kafka.IsStateTopic(d.Name):
 		return []check{unsafe(messages, "Kafka keeps its own state in "+topic, "do not delete it")}
 	case d.Size.Bytes != nil && *d.Size.Bytes == 0 && (traffic == nil || traffic.LastWriteMaxAgeMs == nil): // sizes are cached
 		return []check{safe(writes, topic+" is empty")}

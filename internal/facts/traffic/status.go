@@ -1,7 +1,6 @@
 package traffic
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/facts/baseline"
@@ -104,13 +103,11 @@ func (r *Registry) Notable() []Status {
 	return r.notable
 }
 
-// kafkaTopics lists the internal topics that the brokers write. Their traffic follows the clients'.
-var kafkaTopics = []string{kafka.OffsetsTopic, kafka.TransactionsTopic, "__share_group_state", "__remote_log_metadata"}
-
-// mayHaveProblem is false for Kafka's internal topics. Any other topic whose name starts with __ is checked only if it has an objective.
+// mayHaveProblem is false for Kafka's internal topics, whose traffic follows the clients'. Any other topic whose name starts with __ is
+// checked only if it has an objective.
 func (t *topic) mayHaveProblem(name string, maxSilence func(string) int64) bool {
 	b := &t.Baseline
-	isInternal := strings.HasPrefix(name, "__") && (slices.Contains(kafkaTopics, name) || maxSilence(name) == 0)
+	isInternal := strings.HasPrefix(name, "__") && (kafka.IsStateTopic(name) || maxSilence(name) == 0)
 	if b.WatchedSince == 0 || isInternal {
 		return false
 	}

@@ -81,6 +81,25 @@ func TestAheadOfTheLog(t *testing.T) {
 	})
 }
 
+// A new leader's high watermark is behind its predecessor's until the followers fetch, which they may never do.
+func TestOffsetAboveAStalledHighWatermarkIsNotAhead(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		orders := w.Topic("orders", 0)
+		orders.Write(100)
+		w.Reader("g", "orders", 0).GoTo(100)
+		w.Run(10 * time.Second)
+		orders.Cut(99)
+		orders.Unreplicated = 1
+		for range 120 {
+			w.Run(time.Second)
+			require.Zero(t, w.lag().Ahead)
+		}
+		orders.Cut(60)
+		w.Run(time.Minute)
+		require.EqualValues(t, 39, w.lag().Ahead, "the log itself was truncated")
+	})
+}
+
 // Regardless of producer and consumer behavior, the estimated age of the oldest unconsumed message is close to its true
 // age, and the bounds contain the true age. The scenarios include bursts followed by idle periods, and lag that spans
 // far more samples than a timeline has points.

@@ -80,6 +80,29 @@ func TestLossIsForeseen(t *testing.T) {
 	}
 }
 
+// retention.bytes limits the local and the remote segments together, but a broker reports only the size of the local ones.
+func TestLossIsForeseenWithTieredStorage(t *testing.T) {
+	const fit = 9000
+	stall := func(w world, localStart int64) (*lagtest.Log, int64) {
+		orders := w.Topic("orders", 10, "remote.storage.enable", "true", "retention.ms", "86400000",
+			"retention.bytes", strconv.Itoa(fit*lagtest.MessageBytes))
+		orders.Write(5000)
+		orders.LocalStart = localStart
+		w.Reader("g", "orders", 0)
+		w.Run(2 * time.Minute)
+		return orders, w.lag().LossIn
+	}
+	simulate(t, func(t *testing.T, w world) {
+		orders, predicted := stall(w, 4900)
+		committed := w.lag().Committed
+		require.InEpsilon(t, predicted, w.until(func() bool { return orders.End()-committed >= fit }), 0.02)
+	})
+	simulate(t, func(t *testing.T, w world) {
+		_, predicted := stall(w, 1<<40)
+		require.EqualValues(t, lag.None, predicted, "no local message shows how large the messages are")
+	})
+}
+
 func TestOldTimestampsAreLostSooner(t *testing.T) {
 	simulate(t, func(t *testing.T, w world) {
 		w.Topic("orders", 10, "retention.ms", "3600000").Clock = -50 * time.Minute

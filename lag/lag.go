@@ -126,6 +126,8 @@ type PartitionLag struct {
 	// Committed is the committed offset, or the start offset for a share group. End is the end offset. Either is -1 if
 	// unknown.
 	Committed, End int64
+	// Start is the log start offset. It is valid only if End is known.
+	Start int64
 	// CommittedAt is when the committed offset last changed, and AgeAtCommit is the value of Age.Likely at that time.
 	// For a group that commits rarely, AgeAtCommit is more informative than Age.
 	CommittedAt, AgeAtCommit int64

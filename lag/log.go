@@ -42,6 +42,9 @@ type log struct {
 	// capacity is the number of messages that fit in retention.bytes, or 0 if unknown.
 	capacity  int64
 	checkedAt int64 // when skew and capacity were measured
+	// logEnd is the leader's log end offset, as of the round in which it was requested. It is measured only while a committed offset
+	// exceeds the high watermark.
+	logEnd mark
 
 	readAt   int64 // when a group last had a committed offset in this partition
 	savedEnd int64
@@ -58,7 +61,7 @@ func (l *log) place(img *image.MetadataImage, p *image.Partition) {
 
 // configure applies the current retention settings.
 func (l *log) configure(r brokerconfig.Retention) {
-	if r.Bytes != l.retention.Bytes {
+	if r.Bytes != l.retention.Bytes || r.Tiered != l.retention.Tiered {
 		l.capacity, l.checkedAt = 0, 0
 	}
 	l.retention = r

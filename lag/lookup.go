@@ -47,6 +47,7 @@ type pendingLookup struct {
 	groups   []*group
 	lookedAt int64 // time of the previous lookup; the longest waiting goes first
 	seen     span  // when the message was observed to arrive, if the lookup measures the skew
+	round    int64 // when the round began, if the lookup measures the log end offset
 }
 
 // groupReadState is a readState together with its group.
@@ -104,7 +105,7 @@ type pendingLookups map[*log]*pendingLookup
 
 // lookupPlan holds the timestamp lookups of one polling round. The checks, which measure each log's clock skew, run
 // first, because the skew is needed to interpret the other timestamps.
-type lookupPlan struct{ checks, lookups pendingLookups }
+type lookupPlan struct{ checks, lookups, logEnds pendingLookups }
 
 // add schedules the timestamp lookups that read state r needs.
 func (w lookupPlan) add(r groupReadState) {
@@ -117,7 +118,12 @@ func (w lookupPlan) add(r groupReadState) {
 		at, _ := l.newest()
 		w.checks[l] = &pendingLookup{log: l, seen: at, Lookup: Lookup{
 			Partition: l.Partition, Offset: r.end - 1, End: r.end, Guess: at.likely - l.skew.likely,
-			Size: l.retention.Bytes >= 0,
+			Size: l.retention.Bytes >= 0, Tiered: l.retention.Bytes >= 0 && l.retention.Tiered,
+		}}
+	}
+	if r.wantsLogEnd(now) {
+		w.logEnds[l] = &pendingLookup{log: l, lookedAt: l.logEnd.at, round: now, Lookup: Lookup{
+			Partition: l.Partition, Offset: r.end, End: r.end, LogEnd: true,
 		}}
 	}
 }
@@ -143,8 +149,8 @@ func (all pendingLookups) addLookup(r groupReadState, now int64) {
 		}
 	case e == nil || lookedAt < e.lookedAt || lookedAt == e.lookedAt && r.first < e.Offset:
 		all[l] = &pendingLookup{
-			Lookup{Partition: l.Partition, Offset: r.first, End: r.end, Guess: guess, Stuck: r.mayBeHeld(now), Batches: r.wantsBatches(now)},
-			l, []*group{r.group}, lookedAt, span{},
+			Lookup: Lookup{Partition: l.Partition, Offset: r.first, End: r.end, Guess: guess, Stuck: r.mayBeHeld(now), Batches: r.wantsBatches(now)},
+			log:    l, groups: []*group{r.group}, lookedAt: lookedAt,
 		}
 	}
 }
@@ -179,9 +185,15 @@ func (t *Tracker) lookUp(ctx context.Context, all pendingLookups) {
 }
 
 func (e *pendingLookup) done(f *Found, now int64) {
+	if e.LogEnd {
+		if f.LogEnd != nil {
+			e.log.logEnd = mark{e.round, *f.LogEnd}
+		}
+		return
+	}
 	at := span{f.Earliest, f.Earliest + (f.Latest-f.Earliest)/2, f.Latest}
 	if e.groups == nil {
-		if e.log.checked(e.seen, at, f.Bytes); !f.Unfinished {
+		if e.log.checked(e.seen, at, f); !f.Unfinished {
 			e.log.checkedAt = now
 		}
 	}
@@ -232,14 +244,19 @@ func (s *stamp) fallBackOn(old *stamp) {
 
 // checked updates the log's clock skew from the timestamp of its newest message. It also uses the log's size in bytes
 // to update the log's capacity, which is the number of messages that fit within retention.bytes.
-func (l *log) checked(seen, stamped span, bytes int64) {
+func (l *log) checked(seen, stamped span, f *Found) {
 	if stamped.known() {
 		l.skew, l.hasSkew = span{seen.earliest - stamped.latest, seen.likely - stamped.likely, seen.latest - stamped.earliest}, true
 		if l.skew.earliest <= inFlight && l.skew.latest >= -inFlight {
 			l.skew = span{}
 		}
 	}
-	if bytes > 0 {
-		l.capacity = int64(min(1<<62, float64(l.retention.Bytes)/float64(bytes)*float64(l.ends.last().end-l.start)))
+	// retention.bytes also counts the remote segments, whose size no request reports. The local messages stand in for those.
+	start := l.start
+	if f.LocalStart != nil {
+		start = *f.LocalStart
+	}
+	if messages := l.ends.last().end - start; f.Bytes > 0 && messages > 0 && (f.LocalStart != nil || !l.retention.Tiered) {
+		l.capacity = int64(min(1<<62, float64(l.retention.Bytes)/float64(f.Bytes)*float64(messages)))
 	}
 }

@@ -182,7 +182,7 @@ func (r *readState) after(s span) (at span, byTimestamp bool) {
 func (r *readState) describe(g *group) PartitionLag {
 	l := r.log
 	p := PartitionLag{
-		Partition: l.Partition, Lag: unknown(l.problem), Committed: r.committed, End: r.end, CommittedAt: r.movedAt,
+		Partition: l.Partition, Lag: unknown(l.problem), Committed: r.committed, Start: l.start, End: r.end, CommittedAt: r.movedAt,
 		Note: r.note(g), Jump: r.jump,
 	}
 	if p.Note == OpenTransaction {
@@ -218,7 +218,7 @@ func (r *readState) describe(g *group) PartitionLag {
 	}
 	p.State, p.Messages, p.Lost = r.state, r.messages(), r.loss.count()
 	if r.isAhead() {
-		p.Ahead = r.committed - r.end
+		p.Ahead = r.committed - max(r.end, l.logEnd.offset)
 	}
 	p.ReadRate, p.WriteRate = r.readRate(g.at), l.rate
 	if !r.hasBacklog() {
@@ -238,10 +238,22 @@ func (r *readState) describe(g *group) PartitionLag {
 	return p
 }
 
-// isAhead reports whether a sample has confirmed that the committed offset is beyond the log end. During a round, the log may
-// already have a newer sample than r.end.
-func (r *readState) isAhead() bool {
+// exceedsWatermark reports whether a sample has confirmed that the committed offset is beyond the high watermark. During a round, the
+// log may already have a newer sample than r.end.
+func (r *readState) exceedsWatermark() bool {
 	return r.ahead != nil && r.log.ends.last().at > r.ahead.at && r.log.ends.last().end < r.ahead.offset
+}
+
+// isAhead reports whether the committed offset is beyond the leader's log end. The high watermark cannot prove that. A new leader's is
+// behind its predecessor's until all in-sync followers have fetched (KIP-207), and stays there while replication is stalled.
+func (r *readState) isAhead() bool {
+	return r.exceedsWatermark() && r.log.logEnd.at > r.ahead.at && r.log.logEnd.offset < r.ahead.offset
+}
+
+// wantsLogEnd reports whether isAhead lacks a recent log end offset.
+func (r *readState) wantsLogEnd(now int64) bool {
+	measuredAt := r.log.logEnd.at
+	return r.exceedsWatermark() && r.log.problem == "" && (measuredAt <= r.ahead.at || now-measuredAt >= lookupRetryInterval)
 }
 
 // messages returns the lag in offsets.

@@ -138,6 +138,9 @@ func (l *log) lossIn(of *Lag) int64 {
 	case of.State != Stalled:
 		return None
 	}
+	if l.retention.Tiered && l.retention.Bytes >= 0 && l.capacity == 0 && growth > 0 {
+		return None // retention.bytes may apply long before retention.ms
+	}
 	in := int64(None)
 	if l.retention.Ms >= 0 {
 		// Kafka applies retention by message timestamps, even if they are wrong.

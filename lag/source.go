@@ -82,6 +82,10 @@ type Lookup struct {
 	Batches bool `json:"batches,omitempty"`
 	// Size requests the size of the log.
 	Size bool `json:"size,omitempty"`
+	// Tiered is set with Size if a part of the log may be in tiered storage. It requests [Found.LocalStart].
+	Tiered bool `json:"tiered,omitempty"`
+	// LogEnd requests [Found.LogEnd] instead of a message.
+	LogEnd bool `json:"logEnd,omitempty"`
 }
 
 // Found is the result of a Lookup.
@@ -97,8 +101,13 @@ type Found struct {
 	// Note is set if the offset range may hold only transaction markers and aborted records, or if an open transaction
 	// holds the consumer.
 	Note Note `json:"note,omitempty"`
-	// Bytes is the size of the log, if it was requested.
+	// Bytes is the size of the log's local segments, if it was requested.
 	Bytes int64 `json:"bytes,omitempty"`
+	// LocalStart is the first offset in those segments. It is nil if it is unknown or was not requested.
+	LocalStart *int64 `json:"localStart,omitempty"`
+	// LogEnd is the leader's log end offset, which also counts the records that its followers lack. It is nil if it is unknown or
+	// was not requested.
+	LogEnd *int64 `json:"logEnd,omitempty"`
 	// Unfinished reports that the lookup ran out of time and is worth retrying.
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Transaction is the oldest open transaction in the partition, if one holds the consumer and its ID is known.
@@ -143,6 +152,9 @@ type Transaction struct {
 	StartedAt int64 `json:"startedAt"`
 	// TimeoutMs is the time after which the coordinator aborts the transaction, in milliseconds.
 	TimeoutMs int32 `json:"timeoutMs"`
+	// Ending is "PrepareCommit" or "PrepareAbort" if the coordinator has decided the outcome, but has not written all markers. It is
+	// empty while the transaction is ongoing.
+	Ending string `json:"ending,omitempty"`
 }
 
 // ShareOffset is a share group's progress in one partition (KIP-1226).

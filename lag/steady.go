@@ -12,7 +12,7 @@ func (g *group) isSteady() bool {
 	isConsuming := false
 	for i := range g.readStates {
 		r := &g.readStates[i]
-		if r.state != KeepsUp || r.loss != nil || r.share != nil || r.log.problem != "" || r.isAhead() {
+		if r.state != KeepsUp || r.loss != nil || r.share != nil || r.log.problem != "" || r.exceedsWatermark() {
 			return false
 		}
 		isConsuming = isConsuming || g.subscribes(r.log.Topic)

@@ -159,6 +159,7 @@ func (t *Tracker) runRound(ctx context.Context) (leaders int) {
 	wanted := t.takeCommits()
 	t.lookUp(ctx, wanted.checks)
 	t.lookUp(ctx, wanted.lookups)
+	t.lookUp(ctx, wanted.logEnds)
 	t.watchRecoveries()
 	if t.roundAt-t.savedAt >= saveEvery {
 		t.save(false)
@@ -217,7 +218,7 @@ func (t *Tracker) log(v *pipeline.View, c *commit) *log {
 
 // takeCommits updates all groups with their latest committed offsets, and returns the timestamp lookups that they need.
 func (t *Tracker) takeCommits() lookupPlan {
-	since, wanted := t.roundAt, lookupPlan{make(pendingLookups), make(pendingLookups)}
+	since, wanted := t.roundAt, lookupPlan{make(pendingLookups), make(pendingLookups), make(pendingLookups)}
 	t.round, t.roundAt = t.round+1, t.now()
 	v := t.View() // after the clock, so that it shows a suspension that precedes the round's time
 	t.intervals = [2]int64{t.roundAt - since, t.intervals[0]}

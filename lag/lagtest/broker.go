@@ -17,6 +17,10 @@ type Log struct {
 	Clock time.Duration
 	// Start is the log start offset.
 	Start int64
+	// LocalStart is the first offset that is on the broker's disk, if earlier messages are only in tiered storage.
+	LocalStart int64
+	// Unreplicated is the number of offsets by which the log end offset exceeds the high watermark.
+	Unreplicated int64
 	// Denied lists the APIs that fail authorization for this topic.
 	Denied []kmsg.Key
 	// Stateless means that the broker has no producer state, because the producer is not idempotent or has expired.
@@ -92,6 +96,9 @@ func (b *Broker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, 
 		resp := kmsg.NewPtrListOffsetsResponse()
 		for _, t := range req.Topics {
 			p := b.Logs[t.Topic].list(t.Partitions[0].Timestamp, req.IsolationLevel == 1)
+			if req.ReplicaID == -2 {
+				p.Offset += b.Logs[t.Topic].Unreplicated
+			}
 			resp.Topics = append(resp.Topics, kmsg.ListOffsetsResponseTopic{
 				Topic: t.Topic, Partitions: []kmsg.ListOffsetsResponseTopicPartition{p},
 			})
@@ -110,7 +117,7 @@ func (b *Broker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, 
 		var dir kmsg.DescribeLogDirsResponseDir
 		for _, t := range req.Topics {
 			l := b.Logs[t.Topic]
-			sizes := []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: (l.End() - l.Start) * MessageBytes}}
+			sizes := []kmsg.DescribeLogDirsResponseDirTopicPartition{{Size: (l.End() - max(l.Start, l.LocalStart)) * MessageBytes}}
 			dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: t.Topic, Partitions: sizes})
 		}
 		return &kmsg.DescribeLogDirsResponse{Dirs: []kmsg.DescribeLogDirsResponseDir{dir}}, nil
@@ -129,6 +136,8 @@ func (l *Log) list(timestamp int64, committed bool) (p kmsg.ListOffsetsResponseT
 		p.Offset = l.End()
 	case timestamp == -2:
 		p.Offset = l.Start
+	case timestamp == -4:
+		p.Offset = max(l.Start, l.LocalStart)
 	default:
 		kept := l.records[l.Start:]
 		if i := slices.IndexFunc(kept, func(e entry) bool { return e.timestamp >= timestamp }); i >= 0 {

@@ -41,6 +41,8 @@ func NewBroker(id kafka.NodeID, broker kmsg.Requestor) *Broker {
 const (
 	latest   = -1
 	earliest = -2
+	// earliestLocal is the first offset that is on the broker's own disks (KIP-405).
+	earliestLocal = -4
 
 	readUncommitted = 0
 	readCommitted   = 1

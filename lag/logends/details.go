@@ -153,7 +153,23 @@ func (b *Broker) findSizes(ctx context.Context, lookups []lag.Lookup, found []la
 			found[i].Bytes = size
 		}
 	}
-	return cost
+	return cost + b.findLocalStarts(ctx, lookups, found)
+}
+
+// findLocalStarts fills in where the local segments of tiered partitions begin, and returns the number of requests sent.
+func (b *Broker) findLocalStarts(ctx context.Context, lookups []lag.Lookup, found []lag.Found) (cost int) {
+	req := newListOffsets(readUncommitted)
+	for i := range lookups {
+		if lookups[i].Tiered && found[i].Bytes > 0 {
+			addTo(req, lookups[i].Partition, earliestLocal)
+		}
+	}
+	_ = b.list(ctx, req, func(p lag.Partition, o Offset, _ int64) { // on error, the offsets stay unknown
+		if i := index(lookups, p.Topic, p.Number); i >= 0 && o.Err == nil && o.Offset >= 0 {
+			found[i].LocalStart = &o.Offset
+		}
+	})
+	return min(1, len(req.Topics))
 }
 
 // Sizes implements Reader with one request. It needs DESCRIBE on the cluster.

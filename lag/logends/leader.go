@@ -33,6 +33,8 @@ type Reader interface {
 	Starts(context.Context, []lag.Partition) (map[lag.Partition]Offset, error)
 	// Sizes returns the bytes of the local logs. It reads no segment.
 	Sizes(context.Context, []lag.Partition) (map[lag.Partition]int64, error)
+	// logEnds returns log end offsets, at the cost of one request.
+	logEnds(context.Context, []lag.Partition) map[lag.Partition]Offset
 	// look runs lookups and also returns their cost, in requests.
 	look(context.Context, []lag.Lookup) (found []lag.Found, cost int)
 }

@@ -55,7 +55,7 @@ func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
 	}
 	sorting.Func(lookups, func(a, b lag.Lookup) int { return a.Compare(b.Partition) })
 	lookups = slices.CompactFunc(lookups, func(a, b lag.Lookup) bool { return a.Partition == b.Partition })
-	found, cost := l.reader.look(ctx, lookups)
+	found, cost := l.run(ctx, lookups)
 	for ; cost > 0; cost -= lookupBurst { // the limiter ignores a charge that exceeds its burst size
 		l.budget.ReserveN(time.Now(), min(cost, lookupBurst))
 	}
@@ -63,6 +63,37 @@ func (l *Leader) look(ctx context.Context, lookups []lag.Lookup) []lag.Found {
 		l.scheduleRetries(found)
 	}
 	return found
+}
+
+// run passes each lookup to the reader's method for it, and also returns the cost in requests.
+func (l *Leader) run(ctx context.Context, lookups []lag.Lookup) (found []lag.Found, cost int) {
+	var messages []lag.Lookup
+	var logs []lag.Partition
+	for _, one := range lookups {
+		if one.LogEnd {
+			logs = append(logs, one.Partition)
+		} else {
+			messages = append(messages, one)
+		}
+	}
+	if messages != nil {
+		found, cost = l.reader.look(ctx, messages)
+	}
+	if logs == nil {
+		return found, cost
+	}
+	ends := l.reader.logEnds(ctx, logs)
+	for _, one := range lookups {
+		if !one.LogEnd {
+			continue
+		}
+		f := lag.Found{Partition: one.Partition, Offset: one.Offset, Unfinished: true}
+		if end, isRead := ends[one.Partition]; isRead && end.Err == nil && end.Offset >= 0 {
+			f.LogEnd, f.Unfinished = &end.Offset, false
+		}
+		found = append(found, f)
+	}
+	return found, cost + 1
 }
 
 // scheduleRetries delays the next lookup in each partition whose lookups remain unfinished.

@@ -63,10 +63,13 @@ func oldestTransactions(ctx context.Context, brokers []kmsg.Requestor) map[lag.P
 	requests.Wait()
 	oldest := make(map[lag.Partition]*lag.Transaction)
 	for _, s := range slices.Concat(states...) {
-		if s.ErrorCode != 0 || s.State != ongoing {
+		if s.ErrorCode != 0 || !slices.Contains(openStates, s.State) {
 			continue
 		}
 		open := &lag.Transaction{ID: s.TransactionalID, StartedAt: s.StartTimestamp, TimeoutMs: s.TimeoutMillis}
+		if s.State != ongoing {
+			open.Ending = s.State
+		}
 		for _, topic := range s.Topics {
 			for _, number := range topic.Partitions {
 				if p := (lag.Partition{Topic: topic.Topic, Number: number}); oldest[p] == nil ||
@@ -82,10 +85,14 @@ func oldestTransactions(ctx context.Context, brokers []kmsg.Requestor) map[lag.P
 // ongoing is the state of a transaction that has neither committed nor aborted.
 const ongoing = "Ongoing"
 
+// openStates lists the states in which a transaction blocks consumers. In the last two, the coordinator describes only the partitions
+// that still lack their marker.
+var openStates = []string{ongoing, "PrepareCommit", "PrepareAbort"}
+
 // openTransactions describes the long-running transactions that a broker coordinates. The result is nil on failure.
 func openTransactions(ctx context.Context, broker kmsg.Requestor) []kmsg.DescribeTransactionsResponseTransactionState {
 	list := kmsg.NewPtrListTransactionsRequest()
-	list.StateFilters, list.DurationFilterMillis = []string{ongoing}, longTransaction.Milliseconds()
+	list.StateFilters, list.DurationFilterMillis = openStates, longTransaction.Milliseconds()
 	listed, err := list.RequestWith(ctx, broker)
 	if err != nil || len(listed.TransactionStates) == 0 {
 		return nil

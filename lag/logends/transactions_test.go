@@ -19,6 +19,7 @@ func (f respond) Request(_ context.Context, req kmsg.Request) (kmsg.Response, er
 func TestOldestTransactionIsIdentified(t *testing.T) {
 	requests := 0
 	inOrders := []kmsg.DescribeTransactionsResponseTransactionStateTopic{{Topic: "orders", Partitions: []int32{0, 1}}}
+	inReturns := []kmsg.DescribeTransactionsResponseTransactionStateTopic{{Topic: "returns", Partitions: []int32{0}}}
 	coordinator := respond(func(req kmsg.Request) (kmsg.Response, error) {
 		if requests++; req.Key() == kmsg.ListTransactions.Int16() {
 			return &kmsg.ListTransactionsResponse{TransactionStates: make([]kmsg.ListTransactionsResponseTransactionState, 500)}, nil
@@ -27,7 +28,8 @@ func TestOldestTransactionIsIdentified(t *testing.T) {
 		return &kmsg.DescribeTransactionsResponse{TransactionStates: []kmsg.DescribeTransactionsResponseTransactionState{
 			{TransactionalID: "new", State: ongoing, StartTimestamp: 3, Topics: inOrders},
 			{TransactionalID: "old", State: ongoing, StartTimestamp: 2, TimeoutMillis: 9, Topics: inOrders},
-			{TransactionalID: "ending", State: "PrepareCommit", StartTimestamp: 1, Topics: inOrders},
+			{TransactionalID: "ending", State: "PrepareAbort", StartTimestamp: 1, Topics: inReturns},
+			{TransactionalID: "ended", State: "CompleteCommit", StartTimestamp: 1, Topics: inOrders},
 		}}, nil
 	})
 	down := respond(func(kmsg.Request) (kmsg.Response, error) { return nil, errors.New("connection refused") })
@@ -43,5 +45,9 @@ func TestOldestTransactionIsIdentified(t *testing.T) {
 	transactions.Identify(t.Context(), found, brokers)
 	require.Equal(t, &lag.Transaction{ID: "old", StartedAt: 2, TimeoutMs: 9}, found[0].Transaction)
 	require.Nil(t, found[1].Transaction)
+
+	found = []lag.Found{{Partition: lag.Partition{Topic: "returns"}, Note: lag.OpenTransaction}}
+	transactions.Identify(t.Context(), found, brokers)
+	require.Equal(t, &lag.Transaction{ID: "ending", StartedAt: 1, Ending: "PrepareAbort"}, found[0].Transaction)
 	require.Equal(t, 2, requests, "the listing is reused")
 }

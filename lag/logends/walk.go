@@ -39,6 +39,9 @@ func (w *walk) run(dir string) lag.Found {
 	if w.Size {
 		f.Bytes = size(&w.files)
 	}
+	if w.Tiered && len(w.files.Segments) > 0 {
+		f.LocalStart = new(int64(w.files.Segments[0].Base))
+	}
 	w.next = kafka.Offset(w.Offset)
 	switch first, err := w.find(w.holdsMessages); {
 	case first != nil:

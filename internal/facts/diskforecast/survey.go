@@ -41,7 +41,7 @@ func (l *Listing) Merge(other *Listing) {
 type Topic struct {
 	Name                          string
 	Replicas, Bytes, Files, Dirty int64
-	// RetentionMs and RetentionBytes are negative if they are unlimited or unknown.
+	// RetentionMs and RetentionBytes limit the local segments. They are negative if they are unlimited or unknown.
 	RetentionMs, RetentionBytes int64
 	SegmentMs, SegmentBytes     int64
 	// IsCopying is set if some replicas are catching up. ToCopy is how many bytes they lack, or Unknown.

@@ -91,7 +91,7 @@ func (l lister) limitsOf(topic string) diskforecast.Topic {
 		}
 		return otherwise
 	}
-	retention := configs.Retention(topic, l.broker)
+	retention := configs.LocalRetention(topic, l.broker)
 	return diskforecast.Topic{
 		Name: topic, RetentionMs: retention.Ms, RetentionBytes: retention.Bytes,
 		SegmentBytes: setting("segment.bytes", "log.segment.bytes", defaultSegmentBytes),

@@ -16,7 +16,7 @@ import (
 // defaults may be hidden from the principal.
 var topicSettings = []string{
 	"cleanup.policy", "delete.retention.ms", "max.message.bytes", "min.insync.replicas", "retention.bytes", "retention.ms",
-	"remote.storage.enable", "local.retention.bytes", "local.retention.ms",
+	"remote.storage.enable", "remote.log.copy.disable", "local.retention.bytes", "local.retention.ms",
 	"follower.replication.throttled.replicas", "leader.replication.throttled.replicas",
 }
 

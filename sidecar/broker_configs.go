@@ -157,7 +157,8 @@ func describeBroker(
 		"group.max.size", "group.consumer.max.size", "group.share.max.size", "group.streams.max.size",
 		"group.min.session.timeout.ms", "group.max.session.timeout.ms", "offsets.topic.replication.factor",
 		"group.consumer.assignors", "group.share.assignors", "group.streams.assignors",
-		"replica.selector.class", "follower.fetch.last.tiered.offset.enable")
+		"replica.selector.class", "follower.fetch.last.tiered.offset.enable",
+		"transaction.max.timeout.ms", "transaction.two.phase.commit.enable")
 	if polled {
 		names = append(names, "advertised.listeners", "listener.security.protocol.map") // polled metadata shows only one listener
 		names = append(names, "follower.replication.throttled.rate", "leader.replication.throttled.rate")

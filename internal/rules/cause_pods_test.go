@@ -143,7 +143,9 @@ func TestNoRestartWhilePodsCannotStart(t *testing.T) {
 	next := func(change func(*diagnosis)) string {
 		return causeCase{change: change, leads: "offsetNotReset"}.check(t).Answer.Next
 	}
-	outOfRange := reporting(haltAll, clientfacts.OutOfRange, past(0, 0))
+	mayBeAhead := reporting(haltAll, clientfacts.OutOfRange, past(0, 0))
+	require.Regexp(t, `^Compare the committed offsets`, next(mayBeAhead))
+	outOfRange := func(d *diagnosis) { mayBeAhead(d); d.lag.Partitions[0].Start = 900 }
 	require.Regexp(t, `^Restart`, next(outOfRange))
 	cannotPull := failing(outOfRange, 4, podfacts.ImagePull)
 	assert.NotRegexp(t, `^Restart`, next(cannotPull))

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/kafka"
@@ -51,6 +52,9 @@ func (d *diagnosis) restoreConfig(c change) kafkacmd.Command {
 	if isUnusable := err != nil || old == "" && c.Old != ""; isUnusable { // a secret, or a value that the tool cannot express
 		return kafkacmd.Command{}
 	}
+	if d.wasChangedAgain(c) { // the old value may be worse than the current one, such as a shorter retention
+		return kafkacmd.Command{}
+	}
 	of := kafkacmd.Entity{Type: "groups", Name: &d.ID}
 	if id, isOfBroker := strings.CutPrefix(c.Resource, "broker "); isOfBroker {
 		of = kafkacmd.Entity{Type: "brokers", Name: &id}
@@ -60,6 +64,12 @@ func (d *diagnosis) restoreConfig(c change) kafkacmd.Command {
 		of = kafkacmd.Entity{Type: "topics", Name: &c.Topic}
 	}
 	return kafkacmd.SetConfig(c.Name, old, of)
+}
+
+func (d *diagnosis) wasChangedAgain(c change) bool {
+	return slices.ContainsFunc(d.changesBetween(c.at, d.now, delta.ConfigChanged), func(later change) bool {
+		return later.offset > c.offset && later.Resource == c.Resource && later.Name == c.Name
+	})
 }
 
 func (d *diagnosis) commandLine(c kafkacmd.Command) string {

@@ -149,7 +149,7 @@ var outOfRangeReported = whenStanding(func(q *inquiry, e clientEvent) fact {
 	if _, hasReset := q.standing(clientfacts.OffsetReset); hasReset && e.named == nil {
 		return fact{}
 	}
-	return q.proven(e, "its client has no valid offset"+e.in()+", and does not reset it").leading()
+	return q.proven(e, "its client has no valid offset"+e.in()+", and does not reset it").leading().fixedBy(q.adviseOnInvalidOffset())
 }, clientfacts.OutOfRange)
 
 var commitRejectionReported = whenStanding(func(q *inquiry, e clientEvent) fact {

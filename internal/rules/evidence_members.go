@@ -111,11 +111,21 @@ var instanceReplaced = &question{currentState, func(q *inquiry) fact {
 			return event("static member "+humanize.Name(old.InstanceID)+" was replaced by a member with another instance ID",
 				humanize.Name(successor)+" arrived at about the time of its last commit.").
 				noting("A static member does not leave when it stops, so it keeps its partitions until its session expires.").
+				fixedBy(q.adviseOnReplacedInstance(old)).
 				in(where(q.affected, func(p partition) bool { return p.owner == old && q.symptom == stalled }))
 		}
 	}
 	return fact{}
 }}
+
+// adviseOnReplacedInstance suggests waiting only while the old member's session is known to have time left.
+func (q *inquiry) adviseOnReplacedInstance(old *groups.Member) string {
+	remove := "Remove the old member with the Admin API's removeMembersFromConsumerGroup"
+	if q.now-q.lastCommitOf(old) < q.sessionOf(old) {
+		remove += ", or wait for the timeout"
+	}
+	return remove + ". Use instance IDs that survive a deployment, such as a StatefulSet's pod names, or unset group.instance.id."
+}
 
 // newInstanceAround returns the ID of a static member that first joined near the given time, and not in the same deployment as a
 // member that joined at oldJoin. It returns "" if there is none.

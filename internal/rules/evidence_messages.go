@@ -8,7 +8,6 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/lag"
 )
 
@@ -129,19 +128,16 @@ var offsetOutOfRange = &question{currentState, func(q *inquiry) fact {
 	if len(blocked) == 0 || q.Type == groups.Share {
 		return hintedIf(len(deleted) > 0 && q.symptom == stalled, "The committed offset no longer exists, which may be a result of the stall.")
 	}
-	return event("its committed offset has been deleted, and the client does not reset it", "The log starts after that offset.").in(blocked)
+	return event("its committed offset has been deleted, and the client does not reset it", "The log starts after that offset.").in(blocked).
+		fixedBy(q.adviseOnInvalidOffset())
 }}
 
 var commitIsPending = &question{currentState, func(q *inquiry) fact {
-	place := inApplication
-	if a := q.availability.of(q.topics, "__transaction_state"); len(a.offline)+len(a.belowMinISR) > 0 { // no transaction can end there
-		place = rootcause.UnknownPlace
-	}
 	for _, o := range q.pending {
 		// The offset takes effect only when the transaction ends, and no new owner can start until then (KIP-447).
 		age := q.now - q.clockBehind - o.CommitTimestamp
 		if age >= stallWarning && partitionsOf(q.affected).contains(o.Topic, o.Partition) {
-			return event("its offsets are held in a transaction that has not ended", fmt.Sprintf("Producer %d sent them %s.", o.ProducerID, ago(q.now-age))).at(place)
+			return q.describePendingCommit(o.ProducerID, age)
 		}
 	}
 	return fact{}

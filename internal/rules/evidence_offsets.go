@@ -35,7 +35,7 @@ var movedWhileStopped = &question{currentState, func(q *inquiry) fact {
 		return unknown("A late commit from an evicted member looks the same.")
 	}
 	return event("its offsets were reset", "Kafka accepts a reset only while a group has no members.").
-		fixedBy("If the reset was unintended, stop the group and reset it to the previous offsets.")
+		fixedBy(q.adviseOnReset(q.finding.event))
 }}
 
 var committedLate = &question{currentState, func(q *inquiry) fact {

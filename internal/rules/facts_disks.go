@@ -61,7 +61,7 @@ func (d *diagnosis) describeMakingRoom(disk *testimony.Disk) string {
 
 func (d *diagnosis) describeDiskRepair(disk *testimony.Disk) string {
 	return "Repair or remount the volume of " + humanize.Name(disk.Dir) + ", and then restart " + d.subject.String() +
-		". Replace the disk only if its partitions have in-sync replicas elsewhere."
+		". " + d.adviseOnReplacingDisk()
 }
 
 // lastDisks returns the reading of the disks of a broker that is down. It may be from before the broker stopped.
@@ -132,26 +132,39 @@ type groupBacklog struct {
 	age   int64
 }
 
-// groupsBehindIn returns the groups that are more than a minute behind in a topic, and whether the lag of all groups is known.
-func (c *Checker) groupsBehindIn(topic string) (behind []groupBacklog, isComplete bool) {
+// topicReaders describes the groups that have committed offsets in a topic.
+type topicReaders struct {
+	count int
+	// behind lists the groups that are more than a minute behind.
+	behind []groupBacklog
+	// isComplete is set if the lag of all groups is known.
+	isComplete bool
+}
+
+func (c *Checker) readersOf(topic string) (found topicReaders) {
 	offsets, hasOffsets := c.view.Image.Topics().ByName(kafka.OffsetsTopic)
-	isComplete = c.view.Scope == pipeline.All || hasOffsets && len(c.view.Partitions) >= offsets.NumPartitions()
-	isComplete = isComplete && len(c.freshness) == 0
+	seesAll := c.view.Scope == pipeline.All || hasOffsets && len(c.view.Partitions) >= offsets.NumPartitions()
+	found.isComplete = seesAll && len(c.freshness) == 0
 	var l lag.Group
 	for g := range c.view.GroupsFrom("") {
-		if !c.lag.ReadGroup(g.ID, &l) {
-			isComplete = isComplete && !slices.Contains(g.SubscribedTopics, topic)
-			continue
-		}
-		for name, in := range l.Topics {
-			switch {
-			case name != topic:
-			case in.Messages > 0 && in.Age.Likely > minute:
-				behind = append(behind, groupBacklog{g.ID, in.Age.Likely})
-			case in.Unknown > 0 || in.Messages > 0 && in.Age.Most == lag.None:
-				isComplete = false
+		isMeasured := false
+		if c.lag.ReadGroup(g.ID, &l) {
+			for name, in := range l.Topics {
+				if name != topic {
+					continue
+				}
+				isMeasured = true
+				found.count++
+				if in.Messages > 0 && in.Age.Likely > minute {
+					found.behind = append(found.behind, groupBacklog{g.ID, in.Age.Likely})
+				} else if in.Unknown > 0 || in.Messages > 0 && in.Age.Most == lag.None {
+					found.isComplete = false
+				}
 			}
+			found.isComplete = found.isComplete && (l.Problem == "" || len(l.Partitions) > 0)
 		}
+		// A subscriber without a committed offset may be anywhere in the log.
+		found.isComplete = found.isComplete && (isMeasured || !slices.Contains(g.SubscribedTopics, topic))
 	}
-	return behind, isComplete
+	return found
 }

@@ -154,7 +154,7 @@ func (d *diagnosis) repairsOffset(w groups.Rewind) bool {
 const maxRestored = 40
 
 // describeReplay returns what a finding adds about a replay that has not finished.
-func describeReplay(group kafkacmd.Group, r replay, isRunning bool) (text findingText) {
+func (d *diagnosis) describeReplay(e *groups.OffsetEvent, r replay, isRunning bool) (text findingText) {
 	if r.repeated > 0 {
 		text.Summary = fmt.Sprintf("It has repeated at least %s, and up to %d more can still be prevented", humanize.Count(r.repeated, "message"), r.remaining)
 	} else {
@@ -170,13 +170,15 @@ func describeReplay(group kafkacmd.Group, r replay, isRunning bool) (text findin
 	for _, w := range r.pending[:min(len(r.pending), maxRestored)] {
 		offsets = append(offsets, kafkacmd.Offset{Topic: w.Topic, Partition: w.Partition, Offset: w.From})
 	}
-	steps := "restore the earlier offsets before you start the group"
+	before, after := "", " before you start the group"
 	if isRunning {
-		steps = "stop the group and restore the earlier offsets"
+		before, after = "stop the group and ", ""
 	}
 	if more := len(r.pending) - len(offsets); more > 0 {
-		steps += fmt.Sprintf(" (this omits %s, whose offsets kraftside then prints)", humanize.Count(more, "partition"))
+		after += fmt.Sprintf(" (this omits %s, whose offsets kraftside then prints)", humanize.Count(more, "partition"))
 	}
-	text.Remedy, text.Command = "If the reset was unintended, "+steps+".", group.ResetOffsets(offsets)
+	restore := offer(step{"If the reset was unintended, " + before + "restore the earlier offsets" + after + ".", d.commandGroup().ResetOffsets(offsets)},
+		d.hasSameMessages(e))
+	text.Remedy, text.Command = restore.text, restore.command
 	return text
 }

@@ -62,7 +62,7 @@ func healthy(c *webtest.Cluster) *diagnosis {
 			Topic: "orders", Partition: int32(i), Offset: 50, CommitTimestamp: now, UnchangedSince: now, ProducerID: -1,
 		})
 		d.lag.Partitions = append(d.lag.Partitions, lag.PartitionLag{
-			Partition: lag.Partition{Topic: "orders", Number: int32(i)}, Committed: 50, CommittedAt: now,
+			Partition: lag.Partition{Topic: "orders", Number: int32(i)}, Committed: 50, End: 1_000_000, CommittedAt: now,
 			Lag: lag.Lag{State: lag.KeepsUp, LossIn: lag.None, ReadRate: 10, WriteRate: 10},
 		})
 	}

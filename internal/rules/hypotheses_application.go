@@ -68,19 +68,16 @@ var applicationHypotheses = []hypothesis{{
 	Reported: oversizedBatchReported,
 }, {
 	// Proven if a transaction has held an offset commit of a stalled partition for 90 s. No new owner can start until it ends
-	// (KIP-447).
-	Name: "pendingCommit", Title: "an offset commit in an open transaction", Symptoms: symptoms{stalled}, Place: inApplication,
-	Only: commitIsPending, Proof: commitIsPending, Action: restartsMembers,
+	// (KIP-447). Either the application or the transaction coordinator may be at fault.
+	Name: "pendingCommit", Title: "an offset commit in an open transaction", Symptoms: symptoms{stalled},
+	Only: commitIsPending, Proof: commitIsPending, Reported: stuckCoordinatorReported,
 	Check: "Find the producer with an open transaction in the group's __consumer_offsets partition.",
-	Fix: "If the application is blocked, restart it with the same transactional.id, which aborts the transaction. Otherwise, wait " +
-		"for transaction.timeout.ms.",
 }, {
 	// The committed offset fell below the log start offset when the stall began, or members have joined since without advancing. A
 	// later deletion is a suspect.
 	Name: "offsetNotReset", Title: "an out-of-range offset", Symptoms: stopping, Place: inApplication,
 	Only: offsetOutOfRange, Event: offsetOutOfRange, Action: restartsMembers,
-	Check:    "Search the log of {members} for OFFSET_OUT_OF_RANGE. If it is there, restart the consumer with auto.offset.reset=earliest.",
-	Fix:      "Restart the consumer with auto.offset.reset=earliest. With latest, it would skip the remaining messages too.",
+	Check:    "Search the log of {members} for OFFSET_OUT_OF_RANGE.",
 	Reported: outOfRangeReported,
 }, {
 	// Several clients keep dropping out of a classic group whose rebalance timeout is below the default heartbeat interval of 3 s
@@ -101,8 +98,6 @@ var applicationHypotheses = []hypothesis{{
 	// not expired. In a classic group, its last commit must precede the rebalance by more than 2 s.
 	Name: "staleInstance", Title: "a replaced static member", Symptoms: symptoms{stalled, rebalancing}, Place: inApplication,
 	Only: instanceReplaced, Event: instanceReplaced, Check: "Check whether a process with the member's group.instance.id is still running.",
-	Fix: "Remove the old member with the Admin API's removeMembersFromConsumerGroup, or wait for the timeout. Use instance IDs that " +
-		"survive a deployment, such as a StatefulSet's pod names, or unset group.instance.id.",
 	OnlyStopped: true,
 }, {
 	// The timing of most departures, and at least two, matches the session timeout.

@@ -78,7 +78,7 @@ var lostDisk = &question{currentState, func(q *inquiry) fact {
 	}
 	if logged := q.loggedDiskFailure(testimony.DiskError); logged != "" {
 		return event("a log directory has failed", logged).
-			fixedBy("Repair its volume, and then start it. Replace the disk only if its partitions have in-sync replicas elsewhere.")
+			fixedBy("Repair its volume, and then start it. " + q.adviseOnReplacingDisk())
 	}
 	if disks := q.lastDisks(); disks != nil && slices.ContainsFunc(disks.Dirs, func(disk testimony.Disk) bool { return disk.Fault != "" }) {
 		return hinted("One of its log directories has failed.")

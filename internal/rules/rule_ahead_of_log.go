@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -16,11 +17,11 @@ var _ = define(rule{
 	Check: (*diagnosis).checkAheadOfLog,
 	Manual: manual{
 		Meaning: "The group has committed an offset that does not exist yet.",
-		Evidence: "A committed offset exceeds the log end offset. The finding is critical if the group has members " +
-			"and, since the commit, a replica that lacked some records has become the leader.",
+		Evidence: "A committed offset exceeds the leader's log end offset, and not just its high watermark, which can step back " +
+			"after an election. The finding is critical if the group has members and, since the commit, a replica that lacked some records has become the leader.",
 		Confirm: "`kafka-consumer-groups.sh --describe` shows a current offset above the log end offset.",
-		Fix: "Stop the group, and reset its offsets to the earliest offset or to a time before the log was truncated " +
-			"or re-created. If you do nothing, `auto.offset.reset` decides where the group continues.",
+		Fix: "Only if the log was truncated or re-created, stop the group, and reset its offsets to a time before that. " +
+			"Otherwise, fix the client or the tool that committed them. If you do nothing, `auto.offset.reset` decides where the group continues.",
 	},
 })
 
@@ -30,7 +31,12 @@ func (d *diagnosis) checkAheadOfLog() {
 		return
 	}
 	f, text := Finding{Severity: d.unlessDormant(Warning), Partitions: ahead}, describeAheadOfLog(d.ID, d.lag.Ahead, ahead)
-	if c, leader, found := d.truncation(); found {
+	c, leader, truncated := d.truncation()
+	text.Remedy = offer(step{text: "Stop the group and reset its offsets in " + somePartitions(truncated) + " to the earliest, or to a time " +
+		"before the log changed. Otherwise auto.offset.reset applies."},
+		precondition{truncated != nil, "Find out what committed them. Check kraftside history for the topic, any tool that copies offsets, " +
+			"and the client's commit logic. A consumer that starts now applies auto.offset.reset."}).text
+	if truncated != nil {
 		f.Confidence, f.Place, f.Since, f.sharedID = rebalance.Likely, inCluster, c.at, fmt.Sprint("logTruncated/", c.offset)
 		if len(d.Members) > 0 {
 			f.Severity = Critical
@@ -43,19 +49,24 @@ func (d *diagnosis) checkAheadOfLog() {
 	d.add(f, text)
 }
 
-// truncation returns the election that shortened a log since the group committed beyond its current end.
-func (d *diagnosis) truncation() (_ change, leader kafka.NodeID, found bool) {
+// truncation returns the partitions whose log an election has shortened since the group committed beyond its current end, and the
+// election and the leader of the first one.
+func (d *diagnosis) truncation() (election change, leader kafka.NodeID, truncated partitions) {
 	for p := range d.lagging {
 		if p.Ahead <= 0 {
 			continue
 		}
-		for _, c := range d.changesBetween(p.CommittedAt-lateCommitLimit, d.now, delta.LeaderUnclean, delta.LeaderEmptied) {
-			if c.mayConcern(p.Partition) {
-				return c, leaderOf(d.topics, p.Partition), true
-			}
+		elections := d.changesBetween(p.CommittedAt-lateCommitLimit, d.now, delta.LeaderUnclean, delta.LeaderEmptied)
+		i := slices.IndexFunc(elections, func(c change) bool { return c.mayConcern(p.Partition) })
+		if i < 0 {
+			continue
 		}
+		if truncated == nil {
+			election, leader = elections[i], leaderOf(d.topics, p.Partition)
+		}
+		truncated.add(p.Topic, p.Number)
 	}
-	return change{}, kafka.NoNode, false
+	return election, leader, truncated
 }
 
 // describeMove returns a clause for a reassignment or an election.
@@ -72,6 +83,5 @@ func describeAheadOfLog(group string, ahead int64, partitions map[string][]int32
 		Summary: fmt.Sprintf("The committed offsets of %s exceed the log end offsets of %s by %d",
 			humanize.Name(group), somePartitions(partitions), ahead),
 		Evidence: "Possible causes are a re-created topic, a truncated log, offsets from another cluster, or a client that commits too far.",
-		Remedy:   "Stop the group and reset its offsets to the earliest, or to a time before the log changed. Otherwise auto.offset.reset applies.",
 	}
 }

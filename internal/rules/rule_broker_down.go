@@ -2,6 +2,7 @@ package rules
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/kraftside/kraftside/health"
@@ -45,7 +46,8 @@ func (d *diagnosis) checkBrokerDown() {
 		f.clause = d.subject.String() + " is cut off from the controllers"
 		summary = d.subject.Title() + " is running, but has been fenced" + d.lasting(&f)
 	}
-	start := "Start " + d.subject.String() + ", or unregister it if it was removed permanently."
+	// Unregistering a broker is the go-ahead for discarding its disks, which whatif checks.
+	start := fmt.Sprintf("Start %s. If it was removed permanently, run kraftside whatif --unregister-broker %d.", d.subject.String(), id)
 	d.add(f, findingText{
 		Summary: withWorst(summary, &outage),
 		Impact:  cmp.Or(describeEffects(&outage), noneUnavailable),

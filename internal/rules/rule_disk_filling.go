@@ -11,7 +11,6 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/sorting"
 	"github.com/kraftside/kraftside/rebalance"
 )
 
@@ -24,9 +23,10 @@ var _ = define(rule{
 	Manual: manual{
 		Meaning: "A broker's disk is running out of space or inodes. This is critical when the disk is 98% full, or " +
 			"is predicted to be full within an hour.",
-		Evidence:    "The disk is 95% full, or its usage keeps rising and retention will not delete enough to stop that.",
-		Confirm:     "Run `df` and `df -i`.",
-		Fix:         "Enlarge the volume, or reduce the topic or the files that the finding names.",
+		Evidence: "The disk is 95% full, or its usage keeps rising and retention will not delete enough to stop that.",
+		Confirm:  "Run `df` and `df -i`.",
+		Fix: "Enlarge the volume. The finding suggests a shorter retention only for a topic that is known to hold no state, and whose " +
+			"groups have all caught up. For a tiered topic, check the uploads and `local.retention.*`.",
 		FalseAlarms: "A burst of writes may end before the disk is full.",
 	},
 })
@@ -220,12 +220,14 @@ func (d *diagnosis) describeFiller(disk *testimony.Disk, mayGrow bool) (why, nex
 		return why + " Its replicas on this broker are catching up.", enlarge + "reassign some of its replicas to other brokers."
 	case d.isOnlyCompacted(filler.Topic):
 		return d.describeCompacted(filler, why)
+	case kafka.IsStateTopic(filler.Topic):
+		return why + " It holds Kafka's own state.", enlarge + "reassign some of its replicas to other brokers. Do not change its retention."
 	case filler.Rate > 0:
-		next = enlarge + "slow that topic's producers, or shorten its retention."
+		next = enlarge + "slow that topic's producers."
 	default:
-		next = enlarge + "shorten that topic's retention."
+		next = "Enlarge the volume."
 	}
-	return why, joinSentences(next, d.describeRetentionLoss(filler.Topic))
+	return why, joinSentences(next, d.adviseOnRetention(filler.Topic))
 }
 
 func describeOtherFiles(disk *testimony.Disk, size string) (why, next string) {
@@ -235,7 +237,8 @@ func describeOtherFiles(disk *testimony.Disk, size string) (why, next string) {
 	}
 	if filler := disk.Filling.Filler; filler.Stray > filler.Bytes/2 && filler.Rate == 0 && !disk.Filling.OfInodes {
 		return why + " Most are stray partitions, which Kafka never deletes.",
-			"Enlarge the volume, or remove the directories in " + humanize.Name(disk.Dir) + " whose names end in -stray, if their data is not needed."
+			"Enlarge the volume, or move the directories in " + humanize.Name(disk.Dir) + " whose names end in -stray to another volume. " +
+				"They may hold the only copy of their messages."
 	}
 	return why, "Find them with du on the volume of " + humanize.Name(disk.Dir) + ", or enlarge it. " + keepSegments
 }
@@ -265,41 +268,4 @@ func (d *diagnosis) isOnlyCompacted(topic string) bool {
 	}
 	r := d.configs.Retention(topic, d.broker())
 	return r.Compact && r.Ms < 0 && r.Bytes < 0
-}
-
-// describeRetentionLoss says which groups would lose messages if a topic's retention were shortened.
-func (d *diagnosis) describeRetentionLoss(topic string) string {
-	const checkFirst = "First check the lag of its groups, which would lose the messages that they have not consumed."
-	if d.checker == nil || d.checker.lag == nil || d.skipsCauses {
-		return checkFirst
-	}
-	behind, isComplete := d.checker.groupsBehindIn(topic)
-	if len(behind) == 0 {
-		if isComplete {
-			return "No group is more than a minute behind in it."
-		}
-		return checkFirst + " kraftside does not see all of them here."
-	}
-	sorting.StableFunc(behind, func(a, b groupBacklog) int { return cmp.Compare(b.age, a.age) })
-	text := fmt.Sprintf("A retention below %s would delete messages that %s has not consumed.",
-		humanize.Millis(roundUpAge(behind[0].age)), humanize.Name(behind[0].group))
-	var others []string
-	for _, b := range behind[1:] {
-		others = append(others, humanize.Name(b.group))
-	}
-	if len(others) > 0 {
-		text += " A shorter one also affects " + humanize.And(humanize.Limit(others, humanize.MaxListed)) + "."
-	}
-	if !isComplete {
-		text += " Groups that kraftside does not see here may be further behind."
-	}
-	return text
-}
-
-func roundUpAge(ms int64) int64 {
-	unit := int64(minute)
-	if ms > 120*minute {
-		unit = 60 * minute
-	}
-	return (ms + unit - 1) / unit * unit
 }

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -11,8 +10,6 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/lag/lagtest"
-	"github.com/kraftside/kraftside/pipeline"
 )
 
 const gib = 1 << 30
@@ -124,30 +121,4 @@ func TestOneTopicThatFillsSeveralBrokersIsOneProblem(t *testing.T) {
 	assert.Equal(t, [][]kafka.NodeID{{2, 1}, {3}}, roots(), "another topic is another problem")
 	c.readDisksAt(c.in(0), 3, fullDisk(c))
 	assert.Equal(t, [][]kafka.NodeID{{2, 1}, {3}}, roots(), "a forecast hides no full disk")
-}
-
-func TestShorterRetentionNamesTheGroupsThatWouldLose(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := lagtest.New(t, nil)
-		w.Topic("clicks", 10)
-		w.Topic("orders", 10)
-		w.Reader("archive", "clicks", 0)
-		w.Reader("billing", "clicks", 5)
-		w.Reader("live", "clicks", 100)
-		w.Reader("shipping", "orders", 100)
-		w.Run(20*time.Minute + 30*time.Second)
-		loss := func(topic string, scope pipeline.Scope) string {
-			view := *w.View()
-			view.Scope = scope
-			if scope == pipeline.Local {
-				view.Partitions = nil
-			}
-			d := NewChecker(&view, time.Now(), w.AppendOffsets, w.Tracker).commonFacts()
-			return d.describeRetentionLoss(topic)
-		}
-		const named = "A retention below 21 min would delete messages that archive has not consumed. A shorter one also affects billing."
-		assert.Equal(t, named, loss("clicks", pipeline.All))
-		assert.Equal(t, "No group is more than a minute behind in it.", loss("orders", pipeline.All))
-		assert.Contains(t, loss("orders", pipeline.Local), "does not see all")
-	})
 }

@@ -22,7 +22,7 @@ var _ = define(rule{
 		Meaning: "A running broker has lost a log directory. This is critical if the lost replicas make partitions " +
 			"unavailable, unless a broker that is down already explains that.",
 		Confirm: "`kafka-log-dirs.sh --describe` shows the directory's error.",
-		Fix:     "Repair or replace the disk, and restart its broker.",
+		Fix:     "Repair the disk, and restart its broker. Replace the disk only if its partitions have in-sync replicas elsewhere.",
 	},
 })
 
@@ -34,7 +34,7 @@ func (d *diagnosis) checkLogDirectoryOffline() {
 	}
 	all := c.allPartitions()
 	f := Finding{Severity: Warning}
-	text := findingText{Remedy: "Repair or replace the disk, and then restart its broker."}
+	text := findingText{Remedy: "Repair the disk, and then restart its broker. " + d.adviseOnReplacingDisk()}
 	unavailable := func(o health.Outage) int { return o.UnderMinISR.Count }
 	if lost.hasUnavailable && !c.mayLackDownBrokers(unavailable) {
 		f.Severity = Critical
@@ -56,7 +56,7 @@ func (d *diagnosis) checkLogDirectoryOffline() {
 func (d *diagnosis) explainLostDirectory(f *Finding, text *findingText) {
 	broker, _ := d.surroundings.image.Cluster().Broker(d.broker())
 	f.reach.partition = func(_ string, p *image.Partition) bool { return d.hasLostReplica(broker, p) }
-	text.Remedy = "Repair or replace the disk, and then restart " + d.subject.String() + "."
+	text.Remedy = "Repair the disk, and then restart " + d.subject.String() + ". " + d.adviseOnReplacingDisk()
 	disk := lostDirectory(broker, testimony.DisksOf(d.cluster.Testimony[broker.ID], d.now))
 	if disk == nil {
 		return

@@ -25,7 +25,7 @@ var _ = define(rule{
 			"reported between its runs. A group that ran too briefly to have a baseline gets a warning only if the " +
 			"evidence points to a [cause](root-causes.md).",
 		Confirm: "`kafka-consumer-groups.sh --describe` shows lag, and no active members.",
-		Fix:     "Start the application. If it has been retired, delete the group, or [ignore](baselines.md#retirement) it.",
+		Fix:     "Start the application. Only if it has been retired, [ignore](baselines.md#retirement) or delete the group.",
 		FalseAlarms: "An application that you have retired looks the same. A job that keeps running for more than 5 " +
 			"min after it has caught up looks like a service, so it is reported between its runs until kraftside has " +
 			"learned its schedule.",
@@ -81,7 +81,12 @@ func (d *diagnosis) checkNoConsumers() {
 	if d.omitsPartitions() {
 		s.messages = measure.AtLeast(s.messages.Least())
 	}
-	text := describeNoConsumers(d.commandGroup(), s.messages, s.lasted, d.isSimple())
+	text := describeNoConsumers(d.ID, s.messages, s.lasted, d.isSimple())
+	retire := offer(step{"Only if the application has been retired, add a group rule with ignore: true to keep its offsets, or delete the group.",
+		d.commandGroup().Delete()},
+		// During an outage, a pasted deletion would lose the offsets that recovery needs.
+		precondition{d.lag.Dormant && f.Severity != Critical, "Only if the application has been retired, add a group rule with ignore: true."})
+	text.Remedy, text.Command = retire.text, retire.command
 	if 0 < e.Due && e.Due < d.lag.At {
 		text.Summary, text.Headline = describeMissedRun(d.ID, e.Due, s.messages), ""
 	}
@@ -90,9 +95,6 @@ func (d *diagnosis) checkNoConsumers() {
 		text.LeadWith(d.describeSize())
 	} else if d.isDisposable() {
 		text.Remedy, text.Command = "", kafkacmd.Command{}
-	}
-	if f.Severity == Critical { // during an outage, a pasted deletion would lose the offsets that recovery needs
-		text.Command = kafkacmd.Command{}
 	}
 	if text.Remedy != "" { // a cause may have a better step, but the deletion never is one
 		f.next = "If the application should be running, check that it is."
@@ -136,16 +138,15 @@ func (d *diagnosis) lastMemberTimedOut() bool {
 
 // describeNoConsumers describes a group without members in which messages have waited for the given time. neverHadMembers is set if
 // its consumers commit without joining.
-func describeNoConsumers(group kafkacmd.Group, messages, lasted measure.Value, neverHadMembers bool) findingText {
+func describeNoConsumers(group string, messages, lasted measure.Value, neverHadMembers bool) findingText {
 	state, headline := " has no members", " has no consumers, and has been stalled for "
 	if neverHadMembers {
 		state, headline = " has not committed a new offset", " has been stalled for "
 	}
 	return findingText{
-		Headline: humanize.Name(group.ID) + headline + roughly(lasted), Command: group.Delete(),
-		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", humanize.Name(group.ID), state,
+		Headline: humanize.Name(group) + headline + roughly(lasted),
+		Summary: fmt.Sprintf("%s%s, and %s waiting, the oldest for at least %s", humanize.Name(group), state,
 			messages.Plural("message is", "messages are"), humanize.Seconds(lasted.Least())),
-		Remedy: "Only if the application has been retired, add a group rule with ignore: true to keep its offsets, or delete the group.",
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/lag"
@@ -104,7 +103,7 @@ func TestNoConsumers(t *testing.T) {
 		},
 	},
 		describeBetweenCommits("g", measure.Exact(222), measure.Exact(112_000)),
-		describeNoConsumers(kafkacmd.Group{ID: "g", Type: "share"}, measure.Exact(90), measure.Exact(120_000), false),
+		describeNoConsumers("g", measure.Exact(90), measure.Exact(120_000), false),
 	)
 }
 

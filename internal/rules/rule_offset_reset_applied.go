@@ -20,7 +20,7 @@ var _ = define(rule{
 			"finding is a warning if an earlier owner had been sent a message at least 10 s before, and never committed " +
 			"it.",
 		Confirm: "Check the client's `auto.offset.reset`. Most clients log the offset that they reset to.",
-		Fix: "If messages were skipped, stop the group and reset its offsets. To prevent this, set " +
+		Fix: "Only if messages were skipped, stop the group and reset its offsets in those partitions. To prevent this, set " +
 			"`auto.offset.reset=earliest`.",
 		// No record holds the value of auto.offset.reset, so the finding also appears, as info, for a new group in which a member
 		// consumed the backlog of all its partitions before its first commit.
@@ -76,8 +76,7 @@ func describeOffsetResetApplied(group string, partitions map[string][]int32, cou
 				humanize.Name(group), somePartitions(partitions), humanize.Count(messages, "message")),
 			Evidence: "With earliest, nothing was skipped. With latest, the default of most clients, the group started at the log end.",
 			Detail:   "No record holds that setting.",
-			Remedy: "If messages were skipped, stop the group and reset its offsets. Start at the earliest offset to " +
-				"prevent this.",
+			Remedy:   "Check the client's auto.offset.reset, and whether the application needs those messages.",
 		}
 	}
 	times := ""

@@ -89,7 +89,11 @@ func describeOffsetsExpiring(group string, e expiryFacts) findingText {
 	} else if e.Simple {
 		action = "commit them again"
 	}
-	d.Remedy = "To keep the offsets, " + action + " before then. Otherwise auto.offset.reset applies when these " +
+	when := " before then"
+	if e.InMs == 0 { // the coordinator has not run its periodic cleanup yet
+		when = " immediately"
+	}
+	d.Remedy = "To keep the offsets, " + action + when + ". Otherwise auto.offset.reset applies when these " +
 		"partitions are next consumed."
 	return d
 }

@@ -25,7 +25,7 @@ var _ = define(rule{
 			"reassignment or an unclean election, which can make a client reset its position. It is also critical if the " +
 			"jump followed a rebalance, and the group has been slow again since.",
 		Confirm: "The client's log shows an offset reset or a seek, or the messages are missing downstream.",
-		Fix:     "If messages were skipped, stop the group and reset it to the previous offset.",
+		Fix:     "Only if messages were skipped, and the log still has the previous offset, stop the group and reset it to that offset.",
 		FalseAlarms: "A consumer that suddenly becomes much faster looks the same, and so does a consumer that passes " +
 			"a long run of aborted records.",
 		Limits: "The finding needs an instance that was already running before the commit. It is not reported for " +
@@ -71,13 +71,17 @@ func (d *diagnosis) checkOffsetsJumped() {
 			humanize.Count(j.To-j.From, "message"), humanize.Partition(largest.Topic, largest.Number))
 		text.Detail = "It has been slow again since, at " + wording.Rate(largest.ReadRate) + " per second."
 	}
-	if e, found := d.inquire(&f).movedOffset(largest.Topic, largest.Number, j.At); found {
+	e, hasMoved := d.inquire(&f).movedOffset(largest.Topic, largest.Number, j.At)
+	if hasMoved {
 		f.ClientEvent, f.Place = e.number, inApplication
 		text.Summary = fmt.Sprintf("%s skipped up to %s in %s, because its client moved the offset", humanize.Name(d.ID),
 			humanize.Count(j.To-j.From, "message"), humanize.Partition(largest.Topic, largest.Number))
-		text.Remedy = fmt.Sprintf("If that was not intended, stop the group and reset the partition to offset %d, which also repeats the "+
-			"later messages.", j.From)
 	}
+	text.Remedy = offer(step{text: fmt.Sprintf("If that was not intended, stop the group and reset the partition to offset %d, which also "+
+		"repeats the later messages.", j.From)},
+		precondition{hasMoved, fmt.Sprintf("Search the client's log for an offset reset or a seek, or check whether the messages from "+
+			"offset %d on were processed.", j.From)},
+		d.isInLog(largest.Partition, j.From)).text
 	d.add(f, text)
 }
 
@@ -87,7 +91,5 @@ func describeJump(group string, p lag.Partition, j *lag.Jump) findingText {
 			humanize.Count(j.To-j.From, "message"), humanize.Partition(p.Topic, p.Number)),
 		Evidence: fmt.Sprintf("One commit went from offset %d to %d, although the group had consumed only %s per second.",
 			j.From, j.To, wording.Rate(j.Rate)),
-		Remedy: fmt.Sprintf("Search the client's log for an offset reset or a seek. If messages were skipped, stop the group and "+
-			"reset the partition to offset %d, which also repeats the later messages.", j.From),
 	}
 }

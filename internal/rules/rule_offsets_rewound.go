@@ -83,7 +83,7 @@ func (d *diagnosis) checkOffsetsRewound() {
 // describeProgress turns the finding about a rewind into one about its unfinished replay.
 func (d *diagnosis) describeProgress(f *Finding, r replay) {
 	isRunning := len(d.Members) > 0 || d.isSimple() && r.repeated > 0
-	f.Until, f.Messages, f.addendum = 0, measure.AtLeast(r.repeated), describeReplay(d.commandGroup(), r, isRunning)
+	f.Until, f.Messages, f.addendum = 0, measure.AtLeast(r.repeated), d.describeReplay(f.event, r, isRunning)
 	mayBeMember := f.event.HadMembers || d.mayBeLateCommit(f.event)
 	if mayBeMember && !r.isFarBehind { // fixing the application matters more, because it will rewind again
 		f.addendum.Remedy = ""

@@ -25,7 +25,7 @@ var _ = define(rule{
 			"skipped only one message per partition, or was made during a critical incident that lasted long enough to " +
 			"page, or within 30 min after it.",
 		Confirm: "The application's log shows whether it processed the offsets that the evidence names.",
-		Fix:     "If the reset was unintended, stop the group and reset it to the previous offsets.",
+		Fix:     "Only if the reset was unintended, and the log still has the previous offsets, stop the group and reset it to them.",
 		FalseAlarms: "A member that has exceeded `max.poll.interval.ms` may still commit its last batch after it has " +
 			"left the group, and that looks like a reset. A jump of up to 500 messages is therefore only informational if " +
 			"the last member had exceeded its poll interval, or kept leaving. The finding disappears if a KIP-848 member " +
@@ -50,6 +50,7 @@ func (d *diagnosis) checkOffsetsSkipped() {
 			return text
 		}
 		f.Confidence, text = rebalance.Likely, wording.OffsetsSkipped(d.ID, changeOf(e))
+		text.Remedy = d.adviseOnReset(e)
 		switch hasTakenEffect := d.knowsCommits && d.tookEffect(e) > e.Last; {
 		case f.Severity == Info || !hasTakenEffect:
 		case !d.isRepair(e):

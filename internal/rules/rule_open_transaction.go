@@ -2,7 +2,6 @@ package rules
 
 import (
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -21,7 +20,8 @@ var _ = define(rule{
 		Evidence: "The group has stalled at the last stable offset. The finding names the `transactional.id` if the " +
 			"[ACLs](permissions.md#optional-acls) allow.",
 		Confirm: "`kafka-transactions.sh describe-producers` shows a transaction that starts at the stalled offset.",
-		Fix:     "Make the producer commit or abort. If its transaction is hanging, abort it with `kafka-transactions.sh`.",
+		Fix: "Make the producer end the transaction. If it has outlived its timeout, read its coordinator's log, and move the leader of " +
+			"its `__transaction_state` partition. Only if no coordinator lists it as open, abort it with `kafka-transactions.sh`.",
 		FalseAlarms: "Kafka does not record a consumer's isolation level, so the finding is only `likely`. A " +
 			"`read_uncommitted` consumer that happens to be stalled at that offset looks the same.",
 		// With lag.source: kafka, the finding needs a committed offset at most one before the last stable offset. A blocked consumer
@@ -40,7 +40,17 @@ func (d *diagnosis) checkOpenTransaction() {
 		f := d.judge(&s, true)
 		f.Severity = d.ifActive(f.Severity)
 		f.Confidence, f.Messages = rebalance.Likely, measure.Value{} // the transaction may abort its records
-		d.add(f, describeBlockedByTransaction(d.ID, s.partitions, s.lasted, d.blockingTransaction(&s)))
+		open := d.blockingTransaction(&s)
+		text := describeBlockedByTransaction(d.ID, s.partitions, s.lasted, open)
+		if open != nil {
+			text.Remedy = d.adviseOnTransaction(open)
+		}
+		if open != nil && open.isOverdue() {
+			f.Place = inCluster
+			text.LeadWith("The transaction has outlived its timeout of " + humanize.Millis(open.TimeoutMs) +
+				", so its coordinator has probably failed to end it.")
+		}
+		d.add(f, text)
 	}
 }
 
@@ -53,17 +63,10 @@ func (d *diagnosis) blockingTransaction(s *stall) (oldest *transaction) {
 			continue
 		}
 		if age := max(0, d.lag.At-t.StartedAt); oldest == nil || age > oldest.AgeMs {
-			oldest = &transaction{ID: t.ID, AgeMs: age, TimeoutMs: t.TimeoutMs}
+			oldest = &transaction{*t, age}
 		}
 	}
 	return oldest
-}
-
-// transaction is an open transaction.
-type transaction struct {
-	ID        string // the producer's transactional.id
-	AgeMs     int64
-	TimeoutMs int32
 }
 
 // describeBlockedByTransaction describes partitions that have been stalled for the given time at an open transaction, which is nil if
@@ -73,18 +76,16 @@ func describeBlockedByTransaction(group string, partitions map[string][]int32, l
 		Summary: humanize.Name(group) + " is probably blocked by an open transaction in " + somePartitions(partitions),
 		Evidence: "It has waited " + lasted.Seconds() +
 			" at the last stable offset, as read_committed consumers do.",
-		Remedy: "Find the producer. If its transaction is hanging, abort it, which discards its messages.",
 	}
 	if open == nil {
 		topic := slices.Min(slices.Collect(maps.Keys(partitions)))
+		d.Remedy = "Find the producer, and look up its transaction with kafka-transactions.sh list. It is hanging only if no coordinator " +
+			"lists it as open."
 		d.Command = kafkacmd.DescribeProducers(topic, partitions[topic][0])
 	} else {
 		d.Summary += " (transactional.id " + humanize.Name(open.ID) + ", open for " + humanize.Seconds(open.AgeMs) + ")"
-		d.Remedy = "Make that producer commit or abort, or restart it. Otherwise the coordinator aborts the transaction " +
-			"when it is " + humanize.Millis(open.TimeoutMs) + " old (transaction.timeout.ms)."
-		if open.TimeoutMs == math.MaxInt32 { // see TransactionMetadata.isDistributedTwoPhaseCommitTxn
-			d.Remedy = "Make that producer's application commit or abort. The transaction uses two-phase commit " +
-				"(KIP-939), so it never times out."
+		if open.Ending != "" {
+			d.Detail = "The transaction is in state " + humanize.Escape(open.Ending) + "."
 		}
 	}
 	return d

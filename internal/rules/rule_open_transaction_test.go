@@ -1,26 +1,33 @@
 package rules
 
 import (
+	"math"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/lag"
 )
 
 func TestOpenTransaction(t *testing.T) {
+	blockedBy := func(timeoutMs int32, ending string) func(*diagnosis) {
+		return func(d *diagnosis) {
+			p := d.stall(0, 9, 10*minute)
+			p.Note = lag.OpenTransaction
+			p.Transaction = &lag.Transaction{ID: "billing-1", StartedAt: now - 10*minute, TimeoutMs: timeoutMs, Ending: ending}
+		}
+	}
+	critical := []string{"critical openTransaction"}
 	testRule(t, "openTransaction", cases{
+		"within its timeout":        {blockedBy(15*minute, ""), critical},
+		"two-phase commit":          {blockedBy(math.MaxInt32, ""), critical},
+		"its abort does not finish": {blockedBy(minute, "PrepareAbort"), critical},
 		"open transaction explains the stall": {
 			func(d *diagnosis) { d.stall(0, 9, hour).Note = lag.OpenTransaction }, []string{"critical openTransaction"},
 		},
 		"open transaction without a stall": {func(d *diagnosis) { d.lag.Partitions[0].Note = lag.OpenTransaction }, nil},
-	},
-		describeBlockedByTransaction("g", samplePartitions, measure.Exact(200_000), nil),
-		describeBlockedByTransaction("g", samplePartitions, measure.Exact(200_000), &transaction{"billing-1", 204_000, 900_000}),
-		describeBlockedByTransaction("g", samplePartitions, measure.Exact(200_000), &transaction{"billing-1", 204_000, 1<<31 - 1}),
-	)
+	})
 }
 
 func TestOnlyAnEarlierTransactionIsNamed(t *testing.T) {

@@ -166,7 +166,7 @@ func describeClassicRebalanceWaiting(group string, w classicWait) findingText {
 		who = fmt.Sprintf("one or more of %d members, such as %s,", n, who)
 	}
 	text += ". It is waiting for " + who + " to rejoin"
-	if w.TimeoutMs > 0 {
+	if w.TimeoutMs > 0 && !w.Elapsed.Reaches(int64(w.TimeoutMs)) {
 		text += ", for at most " + humanize.Millis(w.TimeoutMs) + " (max.poll.interval.ms in Java and librdkafka)"
 	}
 	return findingText{Summary: text}
@@ -187,7 +187,7 @@ func describeRevocationPending(group string, elapsed measure.Value, members []wo
 		Summary: humanize.Name(group) + " has been rebalancing for " + elapsed.Seconds() + ", waiting for " +
 			someMembers(members) + " to revoke partitions",
 	}
-	if timeoutMs > 0 {
+	if timeoutMs > 0 && !elapsed.Reaches(int64(timeoutMs)) {
 		d.Evidence = "The coordinator removes the member after its rebalance timeout of " + humanize.Millis(timeoutMs) + "."
 	}
 	return d

@@ -59,7 +59,8 @@ func (d *diagnosis) checkOfflinePartitions() {
 	}
 	f := Finding{Severity: Critical, clause: describeWorst(&all)}
 	f.reach = reach{partition: isOffline, finding: isOfKind("underMinIsrPartitions", "underReplicated")}
-	lastResort := "If no in-sync replica can return, only an unclean leader election helps, and it can lose records."
+	lastResort := "Bring back the replica with the newest records, which kafka-dump-log.sh shows. An unclean leader election loses " +
+		"the records that the new leader lacks."
 	d.add(f, findingText{Summary: f.clause, Impact: describeEffects(&all), Remedy: cmp.Or(describeRecovery(&all), lastResort)})
 }
 

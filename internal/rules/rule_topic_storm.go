@@ -43,7 +43,7 @@ func (d *diagnosis) checkTopicStorm() {
 			humanize.Count(d.topics.NumPartitions(), "partition")),
 		Evidence: d.describeNewTopics(meter.Surge),
 		Remedy: "Unless this is a planned import, stop the client that creates them, or revoke its CREATE and ALTER ACLs. " +
-			"Check auto.create.topics.enable. Delete unwanted topics in small batches.",
+			"Check auto.create.topics.enable. Clean up in small batches, each checked with kraftside whatif --delete-topic.",
 	}
 	if d.polledMetadata {
 		text.Evidence = joinSentences(text.Evidence, "A new ACL can also make existing topics appear.")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
@@ -26,7 +25,7 @@ var _ = define(rule{
 			"limits](baselines.md#stalls) apply. If all members were replaced, or a member changed its subscription, the " +
 			"change is probably intended, and the finding is only a warning that ends after a day.",
 		Confirm: "`kafka-consumer-groups.sh --describe` shows lag and no consumer ID for the topic.",
-		Fix: "Restart the listener that has stopped. If the topic has been retired, delete the group's offsets for it with " +
+		Fix: "Restart the listener that has stopped. Only if the topic has been retired, delete the group's offsets for it with " +
 			"`kafka-consumer-groups.sh --delete-offsets`.",
 		FalseAlarms: "A listener that is stopped on purpose looks the same until its offsets are deleted.",
 		Limits: "If a listener fails to start after a deployment, that looks as if the topic had been retired on " +
@@ -125,10 +124,12 @@ func (d *diagnosis) checkTopicUnsubscribed() {
 		if f.Severity == Critical && (!drop.isLost || s.overdueBy >= baseline.FadeAfter) {
 			f.Severity = Warning
 		}
-		text := describeTopicUnsubscribed(d.commandGroup(), drop, s.messages, s.lasted)
-		if f.Severity == Critical { // during an outage, a pasted deletion would lose the offsets that recovery needs
-			text.Command = kafkacmd.Command{}
-		}
+		text := describeTopicUnsubscribed(d.ID, drop, s.messages, s.lasted)
+		// During an outage, a pasted deletion would lose the offsets that recovery needs.
+		looksRetired := drop.at > 0 && !drop.isLost || s.overdueBy >= baseline.FadeAfter
+		retire := offer(step{"Only if the topic has been retired, delete its offsets.", d.commandGroup().DeleteOffsets(drop.name)},
+			precondition{isShown: looksRetired})
+		text.Remedy, text.Command = joinSentences(checkListener, retire.text), retire.command
 		f.why.Add(shortanswer.Why, shortanswer.Essential, text.Evidence)
 		f.next = checkListener
 		text.LeadWith(d.describeExpectation(&s.expected))
@@ -139,13 +140,11 @@ func (d *diagnosis) checkTopicUnsubscribed() {
 const checkListener = "Check that the topic's listener is running."
 
 // describeTopicUnsubscribed describes a dropped topic in which messages have waited for the given time.
-func describeTopicUnsubscribed(group kafkacmd.Group, drop droppedTopic, messages, lasted measure.Value) findingText {
+func describeTopicUnsubscribed(group string, drop droppedTopic, messages, lasted measure.Value) findingText {
 	d := findingText{
-		Headline: humanize.Name(group.ID) + " has not consumed " + humanize.Name(drop.name) + " for " + roughly(lasted) + ", and no member subscribes to it",
-		Command:  group.DeleteOffsets(drop.name),
+		Headline: humanize.Name(group) + " has not consumed " + humanize.Name(drop.name) + " for " + roughly(lasted) + ", and no member subscribes to it",
 		Summary: fmt.Sprintf("No member of %s subscribes to %s any longer, and %s waiting, the oldest for at least %s",
-			humanize.Name(group.ID), humanize.Name(drop.name), messages.Plural("message is", "messages are"), humanize.Seconds(lasted.Least())),
-		Remedy: checkListener + " Only if the topic has been retired, delete its offsets.",
+			humanize.Name(group), humanize.Name(drop.name), messages.Plural("message is", "messages are"), humanize.Seconds(lasted.Least())),
 	}
 	switch subscriber := "The topic's last subscriber, " + wording.MemberInBrief(drop.subscriber) + ","; {
 	case drop.isLost:

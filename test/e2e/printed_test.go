@@ -308,6 +308,7 @@ func (s *commandStage) testDescribeProducers(t *testing.T) {
 	require.NoError(t, producer.ProduceSync(within(t), record).FirstErr())
 	// The first column is the producer ID, and the last is the offset at which its transaction starts.
 	require.Regexp(t, fmt.Sprintf(`(?m)^%d\s.*\s10\s*$`, record.ProducerID), s.do(t, kafkacmd.DescribeProducers("-returns", 1)))
+	require.Regexp(t, fmt.Sprintf(`(?m)^payments\s.*\s%d\s+Ongoing\s*$`, record.ProducerID), s.do(t, kafkacmd.ListTransactions()))
 	require.Contains(t, s.do(t, kafkacmd.DescribeProducers(kafka.OffsetsTopic, 0)), "CurrentTransactionStartOffset")
 }
 

@@ -76,7 +76,7 @@ func (p *patient) undoesJump() {
 			client.SetOffsets(map[string]map[int32]kgo.EpochOffset{topic: {0: {Epoch: -1, Offset: p.nextOffset(topic, 0) - 1}}})
 		}
 	})
-	offset := regexp.MustCompile(`\d+`).FindString(p.told("offsetsJumped", "reset the partition to offset").remedy)
+	offset := regexp.MustCompile(`\d+`).FindString(p.told("offsetsJumped", "the messages from offset").remedy)
 	m.Close()
 	p.settle(0)
 	p.runTool("kafka-consumer-groups.sh", "--reset-offsets", "--group", p.group, "--topic", topic, "--to-offset", offset, "--execute")

@@ -25,20 +25,22 @@ const instanceID = "group.instance.id"
 // groupTrials returns the trials of the findings whose remedy changes the application or its offsets.
 func groupTrials() []trial {
 	return []trial{
-		{"retired", "noConsumers", rdClassic, "Run the printed `kafka-consumer-groups.sh --delete`", nil, func(p *patient) {
+		{"retired", "noConsumers", rdClassic, "Delete the group with `kafka-consumer-groups.sh`", nil, func(p *patient) {
 			members, _ := p.running(1)
 			members.do("stop")
-			p.told("noConsumers").withoutConnection().runCommand()
+			p.told("noConsumers", "Only if the application has been retired") // the command is printed only hours later
+			p.runTool("kafka-consumer-groups.sh", "--delete", "--group", p.group)
 			groups, err := p.Admin().ListGroups(p.t.Context())
 			require.NotContains(p.t, groups, p.group, err)
 		}},
-		{"topic-retired", "topicUnsubscribed", rdClassic, "Run the printed `kafka-consumer-groups.sh --delete-offsets`", nil, func(p *patient) {
+		{"topic-retired", "topicUnsubscribed", rdClassic, "Delete the offsets with `kafka-consumer-groups.sh`", nil, func(p *patient) {
 			kept, dropped := p.newTraffic(onWitness).topic, p.writeTo(p.place(p.group+"-old", onWitness), 4).topic
 			p.startTeam(1, kept)
 			old := p.startTeam(1, dropped)
 			time.Sleep(310 * time.Second)
 			old.do("stop")
-			p.told("topicUnsubscribed").withoutConnection().runCommand()
+			p.told("topicUnsubscribed", "listener is running") // the command is printed only a day after a subscriber was lost
+			p.runTool("kafka-consumer-groups.sh", "--delete-offsets", "--group", p.group, "--topic", dropped)
 			p.gone("topicUnsubscribed")
 			p.cured(list(kept))
 		}},
@@ -172,7 +174,7 @@ func groupTrials() []trial {
 		{"ahead", "aheadOfLog", rdClassic, "Reset the offsets with `kafka-consumer-groups.sh`", nil, func(p *patient) {
 			topic := p.newTraffic([]int32{witness}).topic
 			p.resetOffsets(kadm.ListedOffsets{topic: {0: {Topic: topic, Offset: 1_000_000, LeaderEpoch: -1}}}, nil)
-			p.told("aheadOfLog", "Stop the group and reset its offsets")
+			p.told("aheadOfLog", "Find out what committed them")
 			p.runTool("kafka-consumer-groups.sh", "--reset-offsets", "--group", p.group, "--topic", topic, "--to-earliest", "--execute")
 			p.startTeam(1, topic)
 			p.cured(list(topic), "offsetsRewound")
@@ -222,7 +224,7 @@ func groupTrials() []trial {
 			old := start(func() bool { return time.Now().Before(hangsAt) })
 			time.Sleep(habitTime + 5*time.Second)
 			p.commitWithoutEnding(old.Client(), topic)
-			p.told("cause/pendingCommit", "restart it with the same transactional.id")
+			p.told("cause/pendingCommit", "the application has to end it")
 			old.Close()
 			_, _, err := start(func() bool { return true }).Client().ProducerID(p.t.Context())
 			p.must(err)

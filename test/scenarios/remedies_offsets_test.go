@@ -61,7 +61,7 @@ func offsetTrials() []trial {
 			topic := p.newTraffic(one).topic
 			p.send(topic, 50)
 			members := p.startTeam(1, topic, "auto.offset.reset", "latest")
-			p.told("offsetResetApplied", "stop the group and reset its offsets")
+			p.told("offsetResetApplied", "Check the client's auto.offset.reset")
 			p.rereads(members, topic)
 			p.cured(list(topic), "offsetsRewound")
 		}},

@@ -164,6 +164,9 @@ func DescribeProducers(topic string, partition int32) Command {
 	return Command{tool: "kafka-transactions.sh", args: fmt.Sprintf("describe-producers %s --partition %d", option("topic", topic), partition)}
 }
 
+// ListTransactions lists each transactional.id with its coordinator, its producer ID and the state of its transaction.
+func ListTransactions() Command { return Command{tool: "kafka-transactions.sh", args: "list"} }
+
 // ShowMessages prints a number of messages from an offset on. It commits nothing, whatever the reader's client properties say. If
 // they have a group.id, the tool refuses to run (ConsoleConsumerOptions).
 func ShowMessages(topic string, partition int32, offset int64, count int) Command {

@@ -90,8 +90,6 @@ func OffsetsInvalidated(group string, c OffsetChange) Diagnosis {
 	if c.Distance > 0 {
 		d.Summary = fmt.Sprintf("%s skipped up to %s, probably because Kafka had deleted the message at its offset",
 			humanize.Name(group), humanize.Count(c.Distance, "message"))
-		d.Remedy = "Recover the messages from their source, or reset the group to the earliest offset to read those that " +
-			"remain. To prevent this, increase the topic's retention or speed up the consumer."
 	}
 	return d
 }
@@ -105,7 +103,5 @@ func OffsetsSkipped(group string, c OffsetChange) Diagnosis {
 		Summary: fmt.Sprintf("%s may have skipped %s, because its offsets jumped forward while it had no members",
 			humanize.Name(group), humanize.Count(c.Distance, "message")),
 		Evidence: c.Evidence(),
-		Remedy: "If this was an unintended offset reset, stop the group and reset it to the previous offsets. " +
-			"A late commit from an evicted member looks the same, but skips nothing.",
 	}
 }

@@ -57,7 +57,6 @@ func polledSkip(group string, c OffsetChange) Diagnosis {
 		Summary: fmt.Sprintf("The offsets of %s advanced by %s although the polls showed no members: either an offset "+
 			"reset skipped them, or a consumer ran between two polls", humanize.Name(group), humanize.Count(c.Distance, "message")),
 		Evidence: c.Evidence(),
-		Remedy:   "If this was an unintended offset reset, stop the group and reset it to the previous offsets.",
 	}
 }
 

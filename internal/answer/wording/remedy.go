@@ -136,7 +136,8 @@ const instanceIDRules = "The ID must stay the same across restarts. If one proce
 	"each needs a different ID, or all but one will fail."
 
 // AdviseStreamsReset is the advice for a stateful Kafka Streams application whose source topic grew.
-const AdviseStreamsReset = "Restart the application with a new application.id, or stop all instances and run " +
+const AdviseStreamsReset = "Check that the source topics still hold all messages from which the application's state was built, and that " +
+	"repeating its output is harmless. Only if both are true, use a new application.id, or stop all instances and run " +
 	"kafka-streams-application-reset.sh, which deletes the application's internal topics and therefore its state."
 
 // SessionSetting returns the name of the session timeout setting for a group type.

@@ -177,6 +177,7 @@ var wordings = []wording{
 			from(librdkafka, "Local: Waiting for coordinator"),
 			from(sarama, "group that is not coordinated by this broker"),
 		}},
+	{kind: facts.ClientError, errors: errorsOf(kerr.ConcurrentTransactions)},
 	{kind: facts.Seek, phrases: []phrases{
 		belowWarn(javaClient, "Seeking to offset", "Seeking to latest offset", "Seeking to LATEST offset", "{type=latest} offset of partition"),
 		from("Apache Camel", "seek consumer to offset"),

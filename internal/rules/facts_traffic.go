@@ -151,8 +151,8 @@ func (d *diagnosis) judgeShift(p *trafficProblem) bool {
 	case baseline.Dropped:
 		p.kind = trafficDropped
 		p.cause = d.findWriteCause(p.Status, period{shift.From, shift.Until}, trafficDropped)
-		isFallingSilent := p.Rate == 0 || p.CutUntil != 0 && !shift.Lasts()
-		return !isFallingSilent && (shift.Lasts() || p.cause != nil && p.cause.isRecorded)
+		isFallingSilent := p.Rate == 0 || p.CutUntil != 0
+		return shift.Lasts() || !isFallingSilent && p.cause != nil && p.cause.isRecorded
 	case baseline.Surged:
 		p.kind = trafficSurged
 	case baseline.Narrowed:

@@ -211,8 +211,9 @@ func TestTrafficSurged(t *testing.T) {
 func TestPartitionsIdle(t *testing.T) {
 	warns := []string{"warning partitionsIdle: topic payments"}
 	testClusterRule(t, partitionsIdle, clusterCases{
-		"all messages have one key":  {afterSteadyTraffic(then(writes(40), later(2*time.Minute))), warns},
-		"one leader gets no message": {afterSteadyTraffic(then(writes(0, 20, 20, 0), later(2*time.Minute))), warns},
+		"all messages have one key":                     {afterSteadyTraffic(then(writes(40), later(2*time.Minute))), warns},
+		"one leader gets no message":                    {afterSteadyTraffic(then(writes(0, 20, 20, 0), later(2*time.Minute))), warns},
+		"half of the partitions have lost their writes": {afterSteadyTraffic(then(writes(9, 9, 0, 0), later(2*time.Minute))), warns},
 		"one partition was always empty": {func(c *testCluster) {
 			c.produce("payments", 20, 20, 0)
 			c.pass(time.Hour)

@@ -149,7 +149,7 @@ func (t *Traffic) write(at, elapsed, messages int64) {
 	if t.BlockedAt > t.WrittenAt { // an outage is no habit of the producers
 		pause = 0
 	}
-	if t.Silence() >= MinSilence {
+	if t.resumes(elapsed, messages) {
 		t.Rates.Shift = Shift{}
 	}
 	if at/day != t.WrittenAt/day && t.WrittenAt != 0 {
@@ -167,6 +167,17 @@ func (t *Traffic) write(at, elapsed, messages int64) {
 		t.StopUntil = min(at, t.ReadAt+2*int64(float32(messages)*second/t.Smoothed)+margin)
 	}
 	t.WrittenAt, t.IsUnusual = at, false
+}
+
+// resumes reports whether a reading's messages end a silence, and with it the shift that the silence has caused. A stray message
+// does not end a lasting drop. The first reading may cover only the last moment of its interval, so the second one counts too.
+func (t *Traffic) resumes(elapsed, messages int64) bool {
+	wasSilent := t.Silence() >= MinSilence
+	if s := t.Rates.Shift; s.Kind == Dropped && s.Lasts() {
+		isBack := float32(messages)*second/float32(elapsed) >= s.Usual/2
+		return isBack && (wasSilent || int64(t.RecentPause) >= MinSilence)
+	}
+	return wasSilent
 }
 
 // SilentSince returns the time from which the topic is known to have received no message. After an outage that stopped the writes,

@@ -282,13 +282,15 @@ func (r *Rates) classify(w Window) (kind ShiftKind, usual float32) {
 	}
 	low, high := min(recent, earlier), rateOf(slices.Max(r.Hours))
 	spread := float32(lowerSpread(r.Spreads[0], r.Spreads[1]))
-	couldReachAll := w.Rate*window >= messagesPerPartition*spread*second
+	// Whether the spread means anything must not depend on the window's own rate, because the writes that idle partitions have lost
+	// would then hide them. The usual spread is from the last hours, so it does not apply at a time that is usually much quieter.
+	usuallyReachesAll := low*window >= messagesPerPartition*spread*second && low >= recent/dropFactor
 	switch {
 	case isSubstantial(low) && w.Rate < low/dropFactor:
 		return Dropped, low
 	case w.Rate > max(minSurge, surgeFactor*high):
 		return Surged, high
-	case couldReachAll && w.Rate >= recent/2 && isNarrow(w.Spread, spread):
+	case usuallyReachesAll && isNarrow(w.Spread, spread):
 		return Narrowed, spread
 	}
 	return 0, 0

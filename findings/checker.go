@@ -29,13 +29,22 @@ func NewChecker(v *pipeline.View, now time.Time, commits Commits, tracker *lag.T
 }
 
 // Check diagnoses group g, which must belong to the Checker's view.
-func (c *Checker) Check(g *pipeline.Group) Report { return newReport(c.rules.Check(g)) }
+func (c *Checker) Check(g *pipeline.Group) Report {
+	return c.withRelated(subject.OfGroup(g.ID), newReport(c.rules.Check(g)))
+}
 
 // CheckSubject diagnoses a broker, a topic or the cluster, and reports whether it exists. The cluster's report includes the findings
 // about its brokers, but no finding that another one explains.
 func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
 	found, exists := c.rules.CheckSubject(id)
-	return newReport(found), exists
+	return c.withRelated(id, newReport(found)), exists
+}
+
+func (c *Checker) withRelated(id subject.ID, r Report) Report {
+	if len(r.Findings) == 0 || r.Findings[0].Severity == Info {
+		r.Related = newReport(rules.Report{Findings: c.rules.Related(id)}).Findings
+	}
+	return r
 }
 
 // CheckState returns the cluster's report for facts that do not come from a view, such as the health that an earlier release reports.

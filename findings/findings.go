@@ -119,11 +119,14 @@ type Finding struct {
 	PlaceEvidence string
 }
 
-// Report is the diagnosis of one subject, which is healthy only if Unchecked is empty, it is not Idle, and no finding is
-// more severe than Info.
+// Report is the diagnosis of one subject, which is healthy only if Unchecked is empty, it is not Idle, no finding is
+// more severe than Info, and Related is empty.
 type Report struct {
 	// Findings is ordered from the most severe finding to the least.
 	Findings []Finding
+	// Related lists the findings about brokers, topics and the cluster that also concern this subject, most severe first. It is empty
+	// if the subject has a problem of its own.
+	Related []Finding
 	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
 	Unchecked []string
 	// UncheckedConditions holds the parts of each entry of Unchecked.

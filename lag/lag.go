@@ -117,6 +117,8 @@ const (
 	Compacted Note = "compacted"
 	// Unsubscribed means that the group has members but none subscribes to the topic. Totals exclude the partition.
 	Unsubscribed Note = "unsubscribed"
+	// Unowned means that the partition has neither an owner nor a committed offset, so all of its messages are waiting.
+	Unowned Note = "unowned"
 )
 
 // PartitionLag is the lag of a group in one partition.
@@ -124,7 +126,7 @@ type PartitionLag struct {
 	Partition
 	Lag
 	// Committed is the committed offset, or the start offset for a share group. End is the end offset. Either is -1 if
-	// unknown.
+	// it is unknown or there is none.
 	Committed, End int64
 	// Start is the log start offset. It is valid only if End is known.
 	Start int64

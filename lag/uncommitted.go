@@ -18,7 +18,7 @@ const (
 )
 
 // Uncommitted is a subscribed partition in which a group has no committed offset, or recently had none. Such a partition
-// has no lag, because its owner starts wherever auto.offset.reset says.
+// has no lag while it has an owner, which starts wherever auto.offset.reset says.
 type Uncommitted struct {
 	Partition
 	At int64 // time of the measurement
@@ -222,6 +222,46 @@ func (t *Tracker) Uncommitted(id string) (list []Uncommitted) {
 		list = append(list, one)
 	}
 	return list
+}
+
+// Unowned returns the lag in the partitions that hold messages, and have neither a committed offset nor an owner, sorted by topic and
+// partition. Tracker.Group omits them, because an owner may start anywhere in such a partition. Until there is one, no message there is
+// being consumed. unassigned returns the group's partitions without an owner, and is called only if some partition could be listed.
+func (t *Tracker) Unowned(id string, unassigned func() map[string][]int32) (list []PartitionLag) {
+	if t == nil {
+		return nil
+	}
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	g := t.groups[id]
+	if g == nil || g.problem != "" {
+		return nil
+	}
+	for i := range g.uncommitted {
+		u := &g.uncommitted[i]
+		if !u.committed && len(u.log.ends) > 0 && !u.log.isOutdated(g) && u.log.ends.last().end > u.log.start {
+			list = append(list, u.wholeLog(g.at))
+		}
+	}
+	if list == nil {
+		return nil
+	}
+	lacksOwner := unassigned()
+	return slices.DeleteFunc(list, func(p PartitionLag) bool { return !slices.Contains(lacksOwner[p.Topic], p.Number) })
+}
+
+// wholeLog returns the lag of a partition in which every message is waiting. The log must not be empty.
+func (u *uncommitted) wholeLog(now int64) PartitionLag {
+	end, written := u.log.ends.last().end, u.log.ends.when(u.log.start)
+	l := Lag{State: Behind, Messages: end - u.log.start, WriteRate: u.log.rate, CatchUpIn: None, LossIn: None}
+	l.Age = Age{Likely: max(now-written.likely, 0), Least: max(now-written.latest, 0), Most: None}
+	if written.earliest > 0 {
+		l.Age.Most = max(now-written.earliest, 0)
+	}
+	if l.Age.Least >= 2*tolerance {
+		l.State = Stalled
+	}
+	return PartitionLag{Partition: u.log.Partition, Lag: l, Committed: -1, End: end, Note: Unowned}
 }
 
 // Omitted returns the number of partitions of the measured topics that have no committed offset, for a group whose members have all

@@ -126,3 +126,23 @@ func TestOmitted(t *testing.T) {
 	r.Groups(0, `2 {"group":"g"} {"protocolType":"consumer","generation":2}`)
 	require.Equal(t, 1, omitted())
 }
+
+func TestUnownedPartitionWaitsWithAllItsMessages(t *testing.T) {
+	simulate(t, func(t *testing.T, w world) {
+		w.Topic("orders", 1)
+		returns := w.Topic("returns", 0)
+		w.join("a", `"orders","returns"`, ownsOrders)
+		w.Groups(0, `1 {"group":"g","topic":"orders","partition":0} {"offset":0}`)
+		w.Run(time.Minute)
+		unassigned := func() map[string][]int32 { return map[string][]int32{"returns": {0}} }
+		require.Empty(t, w.Tracker.Unowned("g", unassigned), "the partition is empty")
+
+		returns.Write(140)
+		w.Run(time.Minute)
+		got := w.Tracker.Unowned("g", unassigned)
+		require.Len(t, got, 1)
+		require.Equal(t, []any{lag.Stalled, int64(140), int64(-1)}, []any{got[0].State, got[0].Messages, got[0].Committed})
+		require.InDelta(t, 60_000, got[0].Age.Likely, 4000)
+		require.Empty(t, w.Tracker.Unowned("g", func() map[string][]int32 { return nil }), "an owner may have started at the end")
+	})
+}

@@ -69,8 +69,13 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	}
 	if t, isTopic := v.Image.Topics().ByName(id.Name); isTopic && id.Kind == subject.Topic {
 		d.Traffic = s.trafficOf(r, v, []image.Topic{t}, d.Diagnosis.Problem() == nil)[0] // a sample must not delay the report of an outage
-		d.SetAnswer(humanize.Clock{Now: now, Zone: zone})
 	}
+	if d.Diagnosis.Problem() == nil {
+		if err := s.addGroupProblems(r, id, d); err != nil {
+			return err
+		}
+	}
+	d.SetAnswer(humanize.Clock{Now: now, Zone: zone})
 	writeJSON(w, http.StatusOK, d)
 	return nil
 }

@@ -72,6 +72,7 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 				one.Diagnosis.OpenIncidents = append(one.Diagnosis.OpenIncidents, api.NewIncident(i, s.o.Now()))
 			}
 		}
+		s.addSettlingIncident(v, id, one.Diagnosis)
 		return json.Marshal(one)
 	}
 	home := groupPartition(v, id)

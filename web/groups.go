@@ -104,25 +104,39 @@ func (s *Server) verify(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter) error {
-	return s.pageOfSelected(w, r, q, filter,
-		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt) {
-			one := api.NewGroup(v, g)
-			one.Lag, one.Diagnosis, one.UsesTopic = api.NewGroupLag(l), d, usesTopic
-			s.addSettings(one)
-			return one, one.ReadAt
-		})
+	return s.pageOfSelected(w, r, q, filter, s.describeListed)
+}
+
+// describer returns the entry of a diagnosed group in a list.
+type describer func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt)
+
+// describeListed is the describer of /v1/groups.
+func (s *Server) describeListed(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt) {
+	one := api.NewGroup(v, g)
+	one.Lag, one.Diagnosis, one.UsesTopic = api.NewGroupLag(l), d, usesTopic
+	s.addSettings(one)
+	return one, one.ReadAt
 }
 
 // pageOfSelected is like pageOfGroups, but describes only the groups that match the filter and the selector in q.
-func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter,
-	describe func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt),
-) error {
-	selector, err := parseSelector(q)
+func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter, describe describer) error {
+	selected, describeSelected, err := s.selectGroups(r, q, filter, describe)
 	if err != nil {
 		return err
 	}
+	return s.writePage(w, r, q, selected, describeSelected)
+}
+
+// selectGroups returns the selection in q, and a function that describes a group if it matches that selection and the filter.
+func (s *Server) selectGroups(r *http.Request, q url.Values, filter *api.Filter, describe describer) (
+	selection, func(*pipeline.View, *pipeline.Group) (any, api.ReadAt), error,
+) {
+	selector, err := parseSelector(q)
+	if err != nil {
+		return selection{}, nil, err
+	}
 	checker, users, topic := s.pageChecker(), s.topicUsers(viewOf(r)), q.Get("topic")
-	return s.writePage(w, r, q, selection{selector, topic}, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+	return selection{selector, topic}, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		usesTopic := ""
 		if topic != "" {
 			usesTopic = users.Use(g, topic)
@@ -135,8 +149,9 @@ func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Va
 		if !selector.Selects(s.o.GroupRules().For(g.ID).Labels, d) {
 			return nil, api.ReadAt{}
 		}
+		s.addSettlingIncident(v, g.ID, d)
 		return describe(v, g, checker(v).Lag(g), d, usesTopic)
-	})
+	}, nil
 }
 
 // pageOfGroups writes one page of groups, merged from all sidecars. The describe argument is documented on ownGroups.
@@ -153,7 +168,7 @@ func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values,
 		return err
 	}
 	for p := requested; ; {
-		merged, err := s.mergePage(r, q, p, selected, describe)
+		merged, err := s.mergePage(r, r.URL.EscapedPath(), q, p, selected, describe)
 		if err != nil {
 			return err
 		}
@@ -171,11 +186,11 @@ func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values,
 	}
 }
 
-func (s *Server) mergePage(r *http.Request, q url.Values, p page, selected selection,
+func (s *Server) mergePage(r *http.Request, path string, q url.Values, p page, selected selection,
 	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
 ) (*groupList, error) {
 	v := viewOf(r)
-	asked := s.peers.get(r, v, r.URL.EscapedPath(), q, p.bytes)
+	asked := s.peers.get(r, v, path, q, p.bytes)
 	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) { return describe(v, g) })
 	if err != nil {
 		return nil, err

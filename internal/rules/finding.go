@@ -72,6 +72,8 @@ type Finding struct {
 	rule *rule
 	// reach says which findings about other subjects this one can explain.
 	reach reach
+	// involves lists the other topics and brokers that the finding is about, unless Brokers or reach implies them.
+	involves []subject.ID
 	// pending is the rule's value for incident.Symptom.Pending. See diagnosis.pendingFor.
 	pending int64
 	// isEntrenched is set if the problem is known not to end by itself, so that its rule's Alert.After does not apply.

@@ -9,11 +9,15 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 )
 
-// Lag returns the lag of group g with the states that its findings are based on, or nil if it has no committed offsets.
+// Lag returns the lag of group g with the states that its findings are based on, or nil if it has none. It includes the
+// partitions that no member owns.
 func (c *Checker) Lag(g *pipeline.Group) *lag.Group {
 	l := c.lag.Group(g.ID)
 	if l != nil && mayBeRevised(l) {
 		c.revise(g, l)
+	}
+	if l != nil {
+		c.addUnowned(g, l)
 	}
 	return l
 }
@@ -45,11 +49,27 @@ func (c *Checker) lags(of iter.Seq[*pipeline.Group], yield func(*lag.Group) bool
 			l = lag.Group{ID: g.ID, At: s.At, Lag: total, Partitions: l.Partitions[:0]}
 		} else if !c.lag.ReadGroup(g.ID, &l) {
 			continue
-		} else if mayBeRevised(&l) {
-			c.revise(g, &l)
+		} else {
+			if mayBeRevised(&l) {
+				c.revise(g, &l)
+			}
+			c.addUnowned(g, &l)
 		}
 		if !yield(&l) {
 			return
+		}
+	}
+}
+
+// addUnowned adds the partitions that have neither an owner nor a committed offset. The rules about progress do not see them, because
+// partitionsUnassigned reports them.
+func (c *Checker) addUnowned(g *pipeline.Group, l *lag.Group) {
+	unowned := c.lag.Unowned(g.ID, func() map[string][]int32 { return Unassigned(g.Group, c.view.Image.Topics()) })
+	for _, p := range unowned {
+		byPartition := func(other lag.PartitionLag, wanted lag.Partition) int { return other.Compare(wanted) }
+		if at, isListed := slices.BinarySearchFunc(l.Partitions, p.Partition, byPartition); !isListed { // a round may have ended in between
+			l.Partitions = slices.Insert(l.Partitions, at, p)
+			l.Add(&p.Lag)
 		}
 	}
 }

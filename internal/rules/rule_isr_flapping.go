@@ -45,6 +45,7 @@ func (d *diagnosis) checkISRFlapping() {
 		last = max(last, series.Last)
 		others = append(others, l.Leader+l.Follower-id)
 		isFlapping[l] = true
+		f.involveTopic(series.Topic) // it is in sync between two shrinks
 		if d.fellBelowMinISR(&series) {
 			f.Severity = Critical
 			impact = "Writes with acks=all keep failing, for example on " + humanize.Partition(series.Topic, series.Partition) + "."

@@ -37,13 +37,14 @@ func (d *diagnosis) checkProducerIDStorm() {
 	// a retry write a duplicate.
 	const fix = "reuse one producer, or set enable.idempotence=false. If heaps run low, lower producer.id.expiration.ms, " +
 		"but not below delivery.timeout.ms. Restarting brokers frees nothing."
-	why, next := d.describeNewProducers(), "Make that application "+fix
+	f := Finding{Severity: Warning, Since: s.Since}
+	why, next := d.describeNewProducers(&f), "Make that application "+fix
 	if why == "" {
 		why = "The topic is not known. To find it, run kafka-dump-log.sh on the newest segments, and look for many batches with " +
 			"baseSequence 0, each with another producerId."
 		next = "Find the application that creates a producer per message. Make it " + fix
 	}
-	d.add(Finding{Severity: Warning, Since: s.Since}, findingText{
+	d.add(f, findingText{
 		Summary: "Producers took " + describeSurge(meter, "new producer ID"),
 		Impact: fmt.Sprintf("Each replica that an ID writes to keeps it for a day by default, in about %d bytes of heap: up to %s per broker "+
 			"so far, and %s at this rate.", storm.HeapPerID, humanize.Size(min(s.Count, perDay)*storm.HeapPerID), humanize.Size(perDay*storm.HeapPerID)),
@@ -78,8 +79,8 @@ func roundCount(n int64) int64 {
 }
 
 // describeNewProducers names the topics whose batch headers show short-lived producers, or returns "". It omits topics that get far
-// fewer of them than another, because some applications always have a few.
-func (d *diagnosis) describeNewProducers() string {
+// fewer of them than another, because some applications always have a few. It adds the topics to the finding.
+func (d *diagnosis) describeNewProducers(f *Finding) string {
 	const negligible = 10
 	var all []testimony.NewProducers
 	for _, id := range slices.Sorted(maps.Keys(d.cluster.Testimony)) {
@@ -101,6 +102,7 @@ func (d *diagnosis) describeNewProducers() string {
 	for _, p := range all {
 		if topicRate(p)*negligible >= topicRate(all[0]) && !slices.Contains(topics, p.Topic) {
 			topics = append(topics, p.Topic)
+			f.involveTopic(p.Topic)
 		}
 	}
 	return fmt.Sprintf("Short-lived producers write to %s: %d of %d recent batches in %s each came from a new producer.",

@@ -34,7 +34,9 @@ func (d *diagnosis) checkQuorumDegraded() {
 	}
 	needs := fmt.Sprintf("The quorum needs %d of its %s, and %d %s known to be up.", q.Majority(), humanize.Count(len(q.Voters), "voter"),
 		len(q.In(health.VoterUp)), isOrAre(len(q.In(health.VoterUp))))
-	d.add(Finding{Severity: Warning}, findingText{
+	f := Finding{Severity: Warning}
+	f.involveBrokers(missing) // a combined node has one ID for both roles
+	d.add(f, findingText{
 		Summary: capitalized(someNodes("controller", missing)) + " " + isOrAre(len(missing)) + " not keeping up with the metadata quorum",
 		Impact:  needs,
 		Remedy:  "Check the quorum with kafka-metadata-quorum.sh before restarting another controller.",

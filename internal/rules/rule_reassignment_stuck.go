@@ -39,6 +39,9 @@ func (d *diagnosis) checkReassignmentStuck() {
 		Severity: severityOfOutage(&outage), Confidence: rebalance.Likely, Since: reading.At - lag.Span, SinceIsBound: true,
 		clause: "the reassignment to " + d.subject.String() + " is stuck", numPartitions: outage.UnderMinISR.Count,
 	}
+	for _, one := range adding {
+		f.involveTopic(one.topic)
+	}
 	if f.Severity == Critical { // a new replica counts toward min.insync.replicas immediately (Partition.effectiveMinIsr)
 		f.Since = 0
 		f.reach = reach{

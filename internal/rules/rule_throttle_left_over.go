@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/kafka"
 )
 
 var throttleLeftOver = define(rule{
@@ -15,7 +16,7 @@ var throttleLeftOver = define(rule{
 	Check: (*diagnosis).checkThrottleLeftOver,
 	Manual: manual{
 		Meaning: "A replication throttle is still set, and would slow down any broker that has to catch up. Only " +
-			"`explain --cluster` shows this finding.",
+			"`explain` shows this finding.",
 		Evidence: "Replicas are throttled, although no reassignment is in progress.",
 		Confirm:  "`kafka-configs.sh --describe --entity-type topics` shows `throttled.replicas`.",
 		Fix:      "Remove the throttle.",
@@ -27,10 +28,12 @@ const maxConfigsExamined = 100_000
 
 func (d *diagnosis) checkThrottleLeftOver() {
 	rates := make(map[string]int64) // the lowest rate that applies to each kind of replica list
+	var throttled []kafka.NodeID
 	for b := range d.surroundings.image.Cluster().Brokers() {
 		for _, side := range throttleSides {
 			if rate := side.Rate(d.configs, b.ID); rate != 0 {
 				rates[side.ReplicasConfig] = lowerRate(rates[side.ReplicasConfig], rate)
+				throttled = append(throttled, b.ID)
 			}
 		}
 	}
@@ -54,7 +57,12 @@ func (d *diagnosis) checkThrottleLeftOver() {
 		return
 	}
 	command, omitted := d.removeThrottle(topics)
-	d.add(Finding{Severity: Info}, findingText{
+	f := Finding{Severity: Info}
+	f.involveBrokers(slices.Compact(throttled))
+	for _, name := range topics {
+		f.involveTopic(name)
+	}
+	d.add(f, findingText{
 		Summary:  "A replication throttle is set on " + nameTopics(topics) + " without a reassignment",
 		Evidence: "A replica that falls behind there may be limited to " + humanize.Size(rate) + " per second.",
 		Remedy:   joinSentences("Remove it unless it is intended.", omitted), Command: command,

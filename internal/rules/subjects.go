@@ -92,9 +92,10 @@ func (cluster *clusterDiagnosis) aboutVoter(id kafka.NodeID) (r Report, exists b
 	return r, len(r.Findings) > 0
 }
 
-// isUnattributed reports whether any running broker may be at fault for a finding about the cluster.
+// isUnattributed reports whether any running broker may be at fault for a problem of the cluster.
 func isUnattributed(f Finding) bool {
-	return f.ExplainedBy.IsZero() && f.Brokers == nil && !f.rule.IsFirsthand && f.rule.Place != inApplication
+	hasCulprit := !f.ExplainedBy.IsZero() || f.namesBroker() || f.rule.Place == inApplication
+	return isProblem(f) && !hasCulprit && !f.rule.IsFirsthand
 }
 
 func (c *Checker) diagnoseCluster() *clusterDiagnosis {

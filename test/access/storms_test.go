@@ -35,7 +35,7 @@ const (
 	withPollsOnly = "polling"
 )
 
-const healthy = "OK All brokers are up"
+const healthy = "NO PROBLEM SEEN All brokers are up"
 
 // TestStorms runs applications that create a producer per message, and then a loop that creates topics. It waits for both warnings to end.
 func TestStorms(t *testing.T) {

@@ -245,7 +245,7 @@ func (o *observer) printedCommands(t *testing.T, c *writeCase) (commands []strin
 	for _, topic := range c.topics() {
 		out, err := o.text(t, "explain", "--topic", topic)
 		require.NoError(t, err)
-		if strings.HasPrefix(out, "OK") {
+		if strings.HasPrefix(out, "NO PROBLEM SEEN") || strings.HasPrefix(out, "INFO") {
 			continue
 		}
 		_, rest, found := strings.Cut(strings.ReplaceAll(out, "\\\n", ""), "kafka-")

@@ -306,7 +306,7 @@ func (s *lagStage) losses(t *testing.T) func(*testing.T) {
 		s.both(t, "losing", "the loss", func(p *api.PartitionLag) bool { return p.Lost == 2 })
 		p := s.open(t, "KraftsideMessagesLost")
 		p.awaitGauge(t, "kraftside_group_lost_messages", `group="losing"`, 0, true)
-		p.kraftside(p.take("kraftside groups GROUP", "GROUP", "losing"), "LOST: Kafka deleted 2 messages")
+		p.kraftside(p.take("kraftside groups GROUP", "GROUP", "losing"), "DELETED: Kafka deleted 2 messages")
 		p.close()
 
 		p = s.open(t, "KraftsideMessagesAtRisk")

@@ -46,7 +46,8 @@ type Answer struct {
 	// State is one of these. Later releases may add states.
 	//   - critical, warning: the group has a problem.
 	//   - info: it has no problem yet, but something needs a remark.
-	//   - ok: it is healthy.
+	//   - ok: the group was measured to be healthy.
+	//   - noProblemSeen: all checks of a broker, a topic or the cluster passed, but they do not measure whether writes are slow or fail.
 	//   - idle: no problem was found, but it has not been seen to make progress, or has nothing to consume.
 	//   - unknown: its state is not known, some checks could not run, or the application's log has errors.
 	//   - ignored: a group rule ignores it.
@@ -123,6 +124,9 @@ type AnswerFacts struct {
 	Gaps       []Gap
 }
 
+// NoProblemSeen is the [Answer.State] of a subject whose checks have passed, but whose health was not measured.
+const NoProblemSeen = "noProblemSeen"
+
 // maxAlso limits the further problems in an answer.
 const maxAlso = 2
 
@@ -147,7 +151,11 @@ func NewAnswer(clock humanize.Clock, facts *AnswerFacts) *Answer {
 	default:
 		a.describeCalm(g, date)
 	}
-	if recent := recentIncident(clock, facts.Incidents); recent != "" {
+	earlier := facts.Incidents
+	if state == isImplicated {
+		earlier = g.Diagnosis.withoutSettling(earlier)
+	}
+	if recent := recentIncident(clock, earlier); recent != "" {
 		a.Also = append(a.Also, recent)
 	}
 	if len(facts.Episodes) > 0 && (state != hasProblem || lead.needsEpisode(&facts.Episodes[0])) {
@@ -198,6 +206,8 @@ func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 		a.State, a.Impact = "ok", ""
 		a.What = fmt.Sprintf("%s is keeping up: %s, %s, %s of lag.", name, humanize.Count(len(g.Members), "member"),
 			humanize.Count(len(g.Lag.Partitions), "partition"), humanize.Seconds(*g.Lag.AgeMs))
+	case state == isImplicated:
+		a.What = name + " has no problem of its own."
 	default:
 		a.State, a.What = "ok", name+" is healthy."
 	}
@@ -206,8 +216,10 @@ func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 		if !g.Ignored {
 			a.Next = humanize.Escape(f.short().Next)
 		}
-	} else if len(d.Findings) > 0 { // where the group began to consume
-		a.Also = []string{humanize.Escape(d.Findings[0].short().What) + "."}
+	}
+	if state == isImplicated { // the reservations include any silent topic
+		a.State, a.Also = "info", append(d.reservations(), a.Also...)
+		return
 	}
 	a.describeSilentTopics(d.SilentTopics, state == isIdle)
 }

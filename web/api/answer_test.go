@@ -88,6 +88,9 @@ func TestALaggingGroupIsNotHealthyAtTheStartOfARebalance(t *testing.T) {
 func TestOutputsAgreeWhetherAGroupIsHealthy(t *testing.T) {
 	outdated, idle := stalledGroup(), stalledGroup()
 	outdated.NotCurrent, idle.Diagnosis.Idle = make([]NotCurrent, 1), true
+	implicated, recovering := stalledGroup(), stalledGroup()
+	implicated.Diagnosis.Related = []RelatedFinding{{Finding: Finding{Kind: "trafficDropped", Subject: &Subject{"topic", "orders"}}}}
+	recovering.Diagnosis.SettlingIncident = &Incident{Finding: Finding{Kind: "stuck"}}
 	remark := func(kind string) *Group { return stalledGroup(Finding{Kind: kind, Severity: "info", Summary: kind}) }
 	for name, c := range map[string]struct {
 		g    *Group
@@ -95,7 +98,10 @@ func TestOutputsAgreeWhetherAGroupIsHealthy(t *testing.T) {
 	}{
 		"no finding": {stalledGroup(), true}, "a harmless remark": {remark("idleMembers"), true}, "idle": {idle, false},
 		"a possible loss": {remark("offsetsSkipped"), false}, "a rebalance hides the lag": {remark("rebalanceWaiting"), false},
-		"outdated": {outdated, false},
+		"outdated": {outdated, false}, "its topic has a problem": {implicated, false}, "it has just recovered": {recovering, false},
+		"it may have skipped a backlog": {stalledGroup(Finding{
+			Kind: "offsetResetApplied", Severity: "info", Background: true, Partitions: Assignment{"orders": {0}},
+		}), false},
 	} {
 		c.g.State = "Stable"
 		lines := findingLines(new(display.Text), c.g)

@@ -45,6 +45,8 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 	switch state, _ := g.standing(); {
 	case len(d.Unchecked) > 0:
 		add("not checked", humanize.Escape(strings.Join(d.Unchecked, "; ")))
+	case state == isImplicated:
+		add("also", strings.Join(d.reservations(), " "))
 	case state == isHealthy:
 		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
 		add("healthy", wording.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))

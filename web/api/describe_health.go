@@ -91,6 +91,8 @@ func (h *headline) verdict(g *Group) string {
 			return h.group + " is idle" + reason
 		}
 		return "No problem was found in " + h.group + ", but it is idle"
+	case isImplicated:
+		return h.group + " has no problem of its own"
 	case isHealthy:
 		return h.group + " is healthy"
 	}

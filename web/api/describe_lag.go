@@ -19,6 +19,7 @@ var lagNotes = map[lag.Note]string{
 	lag.MayBeAborted:    "the remaining offsets may belong to an aborted transaction",
 	lag.OpenTransaction: "an open transaction blocks consumers with isolation.level=read_committed",
 	lag.Compacted:       "the topic is compacted, so the actual lag may be lower",
+	lag.Unowned:         "all messages are waiting, because no member is assigned the partition and no offset is committed",
 	lag.Unsubscribed:    "not counted, because no member subscribes to the topic",
 }
 
@@ -31,7 +32,7 @@ func lagLines(t *display.Text, l *GroupLag, polled bool) (lines []string) {
 	case l.AgeMs == nil || l.MinAgeMs == nil || l.Messages == nil:
 		return []string{t.Yellow("not known: " + humanize.Escape(cmp.Or(l.Problem, "the group has no committed offsets for its topics")))}
 	case l.Lost > 0:
-		lines = append(lines, t.Red("LOST: Kafka deleted "+humanize.Count(l.Lost, "message")+" that the group had not committed"))
+		lines = append(lines, t.Red("DELETED: Kafka deleted "+humanize.Count(l.Lost, "message")+" that the group had not committed"))
 	}
 	lines = append(lines, lagAmount(&l.Lag),
 		t.Severity(lagTrend(l, polled), l.Lost > 0, l.State != lag.KeepsUp.String() || l.Ahead != 0))
@@ -88,6 +89,8 @@ func lagTrend(l *GroupLag, polled bool) string {
 	switch {
 	case keepsUp && *l.AgeMs > atCommit:
 		return text + ": " + humanize.Seconds(atCommit) + " behind at the last commit"
+	case l.State == lag.Stalled.String() && committed == 0:
+		return text
 	case l.State == lag.Stalled.String() && polled:
 		return text + ": no new offset committed for at least " + humanize.Seconds(int64(l.AsOf-committed))
 	case l.State == lag.Stalled.String():

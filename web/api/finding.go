@@ -4,11 +4,14 @@ import (
 	"github.com/kraftside/kraftside/findings"
 )
 
-// Diagnosis is the result of checking a group or another subject, which is healthy only if Unchecked is empty, Idle is false, and every
-// finding has the severity "info".
+// Diagnosis is the result of checking a group or another subject, which is healthy only if Unchecked is empty, Idle is false, every
+// finding has the severity "info", and nothing is related or settling.
 type Diagnosis struct {
 	// Findings lists the group's problems and notable facts, most severe first.
 	Findings []Finding `json:"findings"`
+	// Related lists up to 10 findings that are reported under other subjects but also concern this one, most relevant first. It is
+	// absent if the subject has a problem of its own.
+	Related []RelatedFinding `json:"related,omitempty"`
 	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
 	Unchecked []string `json:"unchecked"`
 	// UncheckedConditions holds the parts of each entry of [Diagnosis.Unchecked]. Older instances omit it.
@@ -20,6 +23,9 @@ type Diagnosis struct {
 	// OpenIncidents lists the group's incidents that have not been seen to end, newest first. It is present only in the
 	// response for a single group.
 	OpenIncidents []Incident `json:"openIncidents,omitempty"`
+	// SettlingIncident is present if the subject has no problem, but this incident is still open, or closed so recently that its alert
+	// may still be firing.
+	SettlingIncident *Incident `json:"settlingIncident,omitempty"`
 	// UsedClientFacts is true if the diagnosis has used the [ClientFacts] of the request.
 	UsedClientFacts bool `json:"usedClientFacts,omitempty"`
 	// UsedPodFacts is true if the instance has used the [PodFacts] of the request.
@@ -124,6 +130,9 @@ func NewDiagnosis(r findings.Report) *Diagnosis {
 		d.Findings[i] = newFinding(&r.Findings[i])
 		d.Findings[i].Exception = r.Findings[i].Exception
 	}
+	for i := range r.Related[:min(len(r.Related), maxRelated)] {
+		d.Related = append(d.Related, RelatedFinding{Finding: newFinding(&r.Related[i])})
+	}
 	return d
 }
 
@@ -133,6 +142,10 @@ func NewBriefDiagnosis(r findings.Report) *Diagnosis {
 	for i := range d.Findings {
 		d.Findings[i].omitCandidates()
 		d.Findings[i].Exception = ""
+	}
+	for i := range d.Related {
+		d.Related[i].omitCandidates()
+		d.Related[i].AffectedGroups = nil
 	}
 	return d
 }

@@ -104,7 +104,7 @@ type PartitionLag struct {
 	Members []string `json:"members"`
 	// Leader is the partition's leader. It is present only in the response for a single group, and only if there is one.
 	Leader *kafka.NodeID `json:"leader,omitempty"`
-	// CommittedOffset is the group's committed offset, or -1 if a share group's start offset is unknown.
+	// CommittedOffset is the group's committed offset, or -1 if there is none or a share group's start offset is unknown.
 	CommittedOffset int64 `json:"committedOffset"`
 	// EndOffset is the partition's high watermark, or null if it is unknown.
 	EndOffset *int64 `json:"endOffset"`
@@ -121,6 +121,7 @@ type PartitionLag struct {
 	//   - openTransaction: an open transaction blocks read_committed consumers.
 	//   - compacted: compaction may have removed messages, so the true lag may be lower.
 	//   - unsubscribed: no member subscribes to the topic, so totals exclude the partition.
+	//   - unowned: the partition has neither an owner nor a committed offset, so all of its messages count.
 	Note string `json:"note,omitempty"`
 }
 

@@ -20,6 +20,7 @@ const (
 	isInDoubt                       // an informational finding keeps the group from being called healthy
 	isPartlyChecked                 // no problem was found, but some checks could not run
 	isIdle                          // no problem was found, but no recent progress was seen
+	isImplicated                    // it is keeping up, but another subject's problem concerns it, or it has only just recovered
 	isHealthy
 )
 
@@ -43,16 +44,19 @@ func (g *Group) standing() (_ standing, lead *Finding) {
 		return isPartlyChecked, nil
 	case d.Idle:
 		return isIdle, nil
+	case len(d.Related) > 0 || d.SettlingIncident != nil:
+		return isImplicated, nil
 	}
 	return isHealthy, nil
 }
 
-// isDoubtedBy reports whether an informational finding concerns the current progress of some partitions, or a possible loss.
+// isDoubtedBy reports whether an informational finding concerns some partitions, or a possible loss. A group that may have skipped a
+// backlog has no lag for that very reason, so keeping up does not clear it.
 func (g *Group) isDoubtedBy(f Finding) bool {
 	// A rebalance that has only just begun is no problem, but it suspends the checks that would explain the lag.
 	hidesLag := f.Kind == "rebalanceWaiting" && g.Lag != nil && g.Lag.State != lag.KeepsUp.String()
 	mayBeLoss := incident.IsLoss(findings.Kind(f.Kind).Problem())
-	return hidesLag || !f.Background && (f.Partitions != nil || mayBeLoss)
+	return hidesLag || f.Partitions != nil || mayBeLoss
 }
 
 // remark returns the first finding that says more than where the group began to consume, or nil.
@@ -73,7 +77,7 @@ func (g *Group) Health() string {
 		return "healthy"
 	case g.Ignored:
 		return "ignored"
-	case state == isIdle, state == isInDoubt && len(g.Diagnosis.Unchecked) == 0:
+	case state == isIdle, state == isImplicated, state == isInDoubt && len(g.Diagnosis.Unchecked) == 0:
 		return "info"
 	}
 	return "unknown"

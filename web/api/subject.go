@@ -128,44 +128,63 @@ type SubjectDiagnosis struct {
 func NewSubjectDiagnosis(clock humanize.Clock, id subject.ID, r findings.Report, incidents IncidentList) *SubjectDiagnosis {
 	d := &SubjectDiagnosis{Subject: *newSubject(id), Diagnosis: *NewDiagnosis(r), Incidents: list(incidents.Incidents)}
 	d.Completeness = incidents.Completeness
+	d.Diagnosis.SetSettlingIncident(d.Incidents, clock.Now)
 	d.SetAnswer(clock)
 	return d
 }
 
 // SetAnswer selects the answer from the diagnosis and the incidents, for a reader with the given clock.
 func (d *SubjectDiagnosis) SetAnswer(clock humanize.Clock) {
-	a, id, lead := Answer{State: "ok"}, d.Subject.id(), d.Diagnosis.Problem()
-	if lead != nil {
-		a.describeFinding(&Group{Diagnosis: &d.Diagnosis}, lead, datingOf(clock))
-		a.Effects = shortanswer.Join(a.Effects, lead.AffectedGroups.Describe())
-		for i := 1; i < len(d.Diagnosis.Findings) && len(a.Also) < maxAlso; i++ {
-			a.Also = append(a.Also, humanize.Escape(d.Diagnosis.Findings[i].short().What)+".")
-		}
-	} else {
-		a.What = describeHealthy(id)
-		if id.Kind == subject.Topic {
-			a.What += " " + d.Traffic.describe()
-		}
-		for i := 0; i < min(len(d.Diagnosis.Findings), maxAlso); i++ {
-			a.Also = append(a.Also, humanize.Escape(d.Diagnosis.Findings[i].short().What)+".")
-		}
-		if id.Kind == subject.Topic { // skewed keys or compaction can harm its consumers without a finding about the topic
-			a.Also = append(a.Also, "This does not cover slow or failed writes, or its consumers. See kraftside groups "+id.Arguments()+".")
-		} else {
-			a.Also = append(a.Also, "This does not cover slow or failed writes.")
-		}
-	}
-	if lead == nil && len(d.Diagnosis.Unchecked) > 0 {
-		a.NotChecked = humanize.Escape(strings.Join(d.Diagnosis.Unchecked, "; "))
-		a.State, a.What = "unknown", "No problem is known with "+id.String()+", but some checks could not run."
+	var a Answer
+	lead, related, earlier := d.Diagnosis.Problem(), d.Diagnosis.Related, d.Incidents
+	switch {
+	case lead != nil:
+		a.describeSubjectFinding(lead, clock)
+		a.Also = summarize(d.Diagnosis.Findings[1:])
+	case len(related) > 0 && !related[0].isRemark():
+		a.describeSubjectFinding(&related[0].Finding, clock)
+		a.Also = append([]string{"This is reported under " + related[0].owner() + ". " + related[0].pointer()}, describeRelated(related[1:])...)
+	default:
+		a, earlier = d.calmAnswer(), d.Diagnosis.withoutSettling(earlier)
 	}
 	if cause := lead.explainedByOthers(); cause != "" {
 		a.Also = append(a.Also, cause)
 	}
-	if recent := recentIncident(clock, d.Incidents); recent != "" {
+	if recent := recentIncident(clock, earlier); recent != "" {
 		a.Also = append(a.Also, recent)
 	}
 	d.Answer = a
+}
+
+func (a *Answer) describeSubjectFinding(f *Finding, clock humanize.Clock) {
+	a.describeFinding(&Group{}, f, datingOf(clock))
+	a.Effects = shortanswer.Join(a.Effects, f.AffectedGroups.Describe())
+}
+
+// summarize returns a sentence for each of the first few findings.
+func summarize(all []Finding) (sentences []string) {
+	for i := range min(len(all), maxAlso) {
+		sentences = append(sentences, humanize.Escape(all[i].short().What)+".")
+	}
+	return sentences
+}
+
+// calmAnswer returns the answer for a subject without a problem. It is never "ok", because no check measures whether writes are slow
+// or fail.
+func (d *SubjectDiagnosis) calmAnswer() Answer {
+	id, remarks := d.Subject.id(), slices.Concat(d.Diagnosis.reservations(), summarize(d.Diagnosis.Findings))
+	a := Answer{State: NoProblemSeen, What: describeHealthy(id), Also: remarks}
+	if id.Kind == subject.Topic {
+		a.What += " " + d.Traffic.describe()
+	}
+	switch {
+	case len(d.Diagnosis.Unchecked) > 0:
+		a.NotChecked = humanize.Escape(strings.Join(d.Diagnosis.Unchecked, "; "))
+		a.State, a.What = "unknown", "No problem is known with "+id.String()+", but some checks could not run."
+	case len(remarks) > 0:
+		a.State = "info"
+	}
+	return a
 }
 
 // explainedByOthers returns a sentence that refers to the larger outage that a broker's finding is part of, or "". f may be nil.
@@ -176,13 +195,14 @@ func (f *Finding) explainedByOthers() string {
 	return "This is part of a larger problem. See kraftside explain " + f.ExplainedBy.Subject.id().Arguments() + "."
 }
 
-// describeHealthy says only what the rules about a subject have checked.
+// describeHealthy says only what the rules about a subject have checked. A replica that a reassignment is still adding is not in
+// sync, although its partition is not under-replicated.
 func describeHealthy(id subject.ID) string {
 	switch id.Kind {
 	case subject.Broker:
 		return id.Title() + " is registered and not fenced."
 	case subject.Topic:
-		return id.Title() + " has a leader and all replicas in sync in every partition."
+		return id.Title() + " has no offline or under-replicated partition."
 	}
-	return "All brokers are up, and all replicas are in sync."
+	return "All brokers are up, and no partition is under-replicated."
 }

@@ -8,12 +8,13 @@ import (
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // Cluster is one line of the overview of several targets. web/ui/src/views/clusters.tsx reads it too.
 type Cluster struct {
 	Target string `json:"target"`
-	// Health is critical, warning, ok, unreachable, or unknown if the status shows no problem but may have missed one.
+	// Health is critical, warning, noProblemSeen, unreachable, or unknown if the status shows no problem but may have missed one.
 	Health string `json:"health"`
 	// Summary lists the problems, worst first.
 	Summary  string `json:"summary"`
@@ -53,7 +54,7 @@ func (a *Status) Overview(target string) Cluster {
 		first, _, _ := strings.Cut(lacking.Error(), "\n")
 		problems["unknown"] = []string{first}
 	}
-	c := Cluster{Target: target, Health: "ok", Complete: lacking == nil, Summary: a.calmText()}
+	c := Cluster{Target: target, Health: api.NoProblemSeen, Complete: lacking == nil, Summary: a.calmText()}
 	if a.doubt() != "" {
 		c.Health = "unknown"
 	}
@@ -66,12 +67,12 @@ func (a *Status) Overview(target string) Cluster {
 	return c
 }
 
-// CheckClusters returns the error of status --check, which is nil only if all clusters are known to be healthy.
+// CheckClusters returns the error of status --check, which is nil only if all clusters were fully checked, and show no problem.
 func CheckClusters(all ...Cluster) error {
 	if slices.ContainsFunc(all, func(c Cluster) bool { return c.Health == "critical" || c.Health == "warning" }) {
 		return &cli.Error{Code: cli.Found}
 	}
-	if slices.ContainsFunc(all, func(c Cluster) bool { return c.Health != "ok" }) {
+	if slices.ContainsFunc(all, func(c Cluster) bool { return c.Health != api.NoProblemSeen }) {
 		return &cli.Error{Code: cli.Incomplete}
 	}
 	return nil
@@ -79,7 +80,7 @@ func CheckClusters(all ...Cluster) error {
 
 // Line prints the cluster, with its name padded to a width.
 func (c *Cluster) Line(t *display.Text, width int) {
-	health := t.Severity(fmt.Sprintf("%-11s", c.Health), c.Health == "critical" || c.Health == "unreachable", c.Health != "ok")
+	health := t.Severity(fmt.Sprintf("%-15s", stateText(c.Health)), c.Health == "critical" || c.Health == "unreachable", c.Health != api.NoProblemSeen)
 	t.Printf("%s  %s  %s\n", t.Bold(fmt.Sprintf("%-*s", width, c.Target)), health, humanize.Escape(c.Summary))
 }
 

@@ -38,7 +38,7 @@ func partitionEvidence(t *display.Text, g *api.Group, lead *api.Finding) {
 			reads = wording.Rate(p.ReadRate)
 		}
 		rows = append(rows, []string{
-			humanize.Partition(p.Topic, p.Partition), ownerCell(owners, p), number(p.Leader), number(&p.CommittedOffset), committedAt,
+			humanize.Partition(p.Topic, p.Partition), ownerCell(owners, p), number(p.Leader), committedCell(p), committedAt,
 			number(p.Messages), writes, reads, outlook(t, &p.Lag),
 		})
 	}

@@ -38,7 +38,7 @@ func (e *SubjectExplanation) Warn(t *display.Text) {
 // Text prints the answer. With -o wide, it prints every finding with its evidence and its affected groups, and the incidents.
 func (e *SubjectExplanation) Text(t *display.Text) {
 	common := &Explanation{Incidents: e.Incidents, Scope: e.Scope}
-	if !t.Wide || len(e.Diagnosis.Findings) == 0 {
+	if !t.Wide || len(e.Diagnosis.Findings) == 0 || len(e.Diagnosis.Related) > 0 {
 		common.printParts(t, &e.Answer)
 	}
 	if !t.Wide {

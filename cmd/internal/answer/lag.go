@@ -42,7 +42,7 @@ func lagCells(l *api.GroupLag) []string {
 	}
 	text := oneWord.Replace(age(&l.Lag, l.UnknownPartitions > 0))
 	if l.Lost > 0 {
-		text += ",LOST"
+		text += ",DELETED"
 	}
 	if l.Ahead > 0 {
 		text += ",ahead"
@@ -50,10 +50,17 @@ func lagCells(l *api.GroupLag) []string {
 	return []string{text, number(l.Messages)}
 }
 
+func committedCell(p *api.PartitionLag) string {
+	if p.CommittedOffset < 0 {
+		return "-"
+	}
+	return number(&p.CommittedOffset)
+}
+
 // alarms returns short labels for the problems in l that are more serious than lag itself.
 func alarms(l *api.Lag) (all []string) {
 	if l.Lost > 0 {
-		all = append(all, fmt.Sprintf("%d LOST", l.Lost))
+		all = append(all, fmt.Sprintf("%d DELETED", l.Lost))
 	}
 	if l.Ahead > 0 {
 		all = append(all, fmt.Sprintf("%d offsets past the log end", l.Ahead))
@@ -84,7 +91,7 @@ func partitionLags(t *display.Text, g *api.Group) {
 	for i := range g.Lag.Partitions {
 		p := &g.Lag.Partitions[i]
 		rows = append(rows, []string{
-			humanize.Name(p.Topic) + " " + strconv.Itoa(int(p.Partition)), number(&p.CommittedOffset), number(p.EndOffset),
+			humanize.Name(p.Topic) + " " + strconv.Itoa(int(p.Partition)), committedCell(p), number(p.EndOffset),
 			number(p.Messages),
 			age(&p.Lag, false), ownerCell(owners, p), outlook(t, &p.Lag),
 		})

@@ -4,16 +4,25 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/output/display"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // headline prints the state word and the sentence with which every answer begins.
 func headline(t *display.Text, state, sentence string) {
-	label := strings.ToUpper(state)
+	label := strings.ToUpper(stateText(state))
 	styled := t.Severity(label, state == "critical", state == "warning")
 	if state == "ok" {
 		styled = t.Green(label)
 	}
 	t.Sentence(t.Bold(styled)+"  ", sentence, len(label)+2)
+}
+
+// stateText returns a state as the reader sees it.
+func stateText(state string) string {
+	if state == api.NoProblemSeen {
+		return "no problem seen"
+	}
+	return state
 }
 
 // labelWidth is the column at which the text of a part begins. A label has at most 6 characters.

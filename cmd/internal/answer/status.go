@@ -19,6 +19,8 @@ import (
 
 // Status is the output of `status`.
 type Status struct {
+	// State is as in Cluster.Health.
+	State string `json:"state"`
 	*api.Status
 	// Committed is as in Scope.
 	Committed *bool `json:"committed,omitempty"`
@@ -42,6 +44,7 @@ func NewStatus(s *api.Status, files bool) *Status {
 	if files {
 		a.Committed = new(bool)
 	}
+	a.State = a.Overview("").Health
 	return a
 }
 
@@ -160,7 +163,7 @@ func (a *Status) calm(t *display.Text) {
 	case a.doubt() != "":
 		t.Sentence("", t.Yellow("UNKNOWN")+"  "+a.calmText(), 2)
 	default:
-		t.Sentence("", t.Green("OK")+"  "+a.calmText()+t.Dim(" (slow or failed writes are not checked)"), 4)
+		headline(t, api.NoProblemSeen, a.calmText())
 	}
 }
 
@@ -193,11 +196,11 @@ func mayBeStalled(g api.LaggingGroup) bool {
 
 // calmText summarizes a complete status that shows no problem.
 func (a *Status) calmText() string {
-	text := "no problem found in " + humanize.Count(a.TotalCounts().Groups, "group")
+	groups := humanize.Count(a.TotalCounts().Groups, "group")
 	if doubt := a.doubt(); doubt != "" {
-		text += ", but " + doubt
+		return "no problem found in " + groups + ", but " + doubt
 	}
-	return text
+	return "checked the cluster and " + groups
 }
 
 // background describes the cluster and counts its groups. kraftside's own state needs -o wide, unless it is in doubt.

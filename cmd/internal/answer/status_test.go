@@ -32,7 +32,7 @@ func statusText(s *api.Status, format display.Format) string {
 
 func TestStatusIsCalmOnlyIfComplete(t *testing.T) {
 	s := healthyStatus()
-	require.Regexp(t, `^OK  no problem found in 2 groups \(slow or failed writes are not checked\)\n\n`, statusText(s, display.TextFormat))
+	require.Regexp(t, `^NO PROBLEM SEEN  checked the cluster and 2 groups\n\n`, statusText(s, display.TextFormat))
 	for _, background := range []string{"hashes", "metadata log", "SIDECAR", "access level"} {
 		require.NotContains(t, statusText(s, display.TextFormat), background)
 		require.Contains(t, statusText(s, display.WideFormat), background)
@@ -82,8 +82,8 @@ func TestStatusIsNotOKIfLagIsUnknown(t *testing.T) {
 		{nil, "unknown", "UNKNOWN  no problem found in 2 groups, but consumer lag is not known\n"},
 		{&api.LagStatus{Incomplete: 1}, "unknown", "UNKNOWN  no problem found in 2 groups, but the consumer lag of 1 group is not known\n"},
 		{behind(nil, 0), "unknown", "UNKNOWN  no problem found in 2 groups, but it is not known yet whether mailer is making progress\n"},
-		{behind(new(int64(3000)), 0), "ok", "OK  no problem found in 2 groups (slow or failed writes are not checked)\n"},
-		{behind(nil, 20), "ok", "OK  no problem found in 2 groups (slow or failed writes are not checked)\n"},
+		{behind(new(int64(3000)), 0), api.NoProblemSeen, "NO PROBLEM SEEN  checked the cluster and 2 groups\n"},
+		{behind(nil, 20), api.NoProblemSeen, "NO PROBLEM SEEN  checked the cluster and 2 groups\n"},
 	} {
 		s := healthyStatus()
 		s.Lag = c.lag

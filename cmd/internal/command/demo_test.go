@@ -61,7 +61,7 @@ func TestDemoUntil(t *testing.T) {
 	require.Contains(t, d.nextSteps, "kraftside verify")
 	require.Equal(t, cli.Found, runLine("verify --fail-on stale"+server).code)
 	billing := runLine("explain billing --pods" + server).stdout
-	require.Contains(t, billing, "billing is keeping up")
+	require.Contains(t, billing, "INFO  billing had no committed offset", "it began with a backlog")
 	require.Contains(t, billing, "Not used")
 
 	require.Contains(t, runLine("demo --once --until 1h").stdout, "$ kraftside explain payments", "the recording is shorter")

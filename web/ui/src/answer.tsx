@@ -9,9 +9,14 @@ import { shown } from "./words";
 
 export const stateTone = (state: string): Tone => (state === "ok" ? "good" : severityTone(state));
 
-export const StateBadge = ({ state }: { state: string }) => (
-  <Badge tone={stateTone(state)}>{state === "ok" ? "healthy" : shown(state)}</Badge>
-);
+const stateLabels = new Map([
+  ["ok", "healthy"],
+  ["noProblemSeen", "no problem seen"],
+]);
+
+export const stateLabel = (state: string) => stateLabels.get(state) ?? shown(state);
+
+export const StateBadge = ({ state }: { state: string }) => <Badge tone={stateTone(state)}>{stateLabel(state)}</Badge>;
 
 /** Returns the answer that a finding gives by itself. Earlier releases have only the full text. */
 export const answerOf = (f: api.Finding): api.Answer => ({

@@ -285,11 +285,13 @@ export interface DeletedTopic {
 
 export interface Diagnosis {
   findings: Array<Finding>;
+  related?: Array<RelatedFinding>;
   unchecked: Array<string>;
   uncheckedConditions?: Array<UncheckedCondition>;
   idle?: boolean;
   silentTopics?: SilentTopics;
   openIncidents?: Array<Incident>;
+  settlingIncident?: Incident;
   usedClientFacts?: boolean;
   usedPodFacts?: boolean;
 }
@@ -1218,6 +1220,39 @@ export interface Regex {
   topics: Array<string>;
   metadataOffset: number | null;
   timestamp: string | null;
+}
+
+export interface RelatedFinding {
+  group?: string;
+  kind: string;
+  subject?: Subject;
+  explainedBy?: FindingID;
+  affectedGroups?: AffectedGroups;
+  severity: string;
+  confidence: string;
+  partitions?: Record<string, Array<number>>;
+  members?: Array<string>;
+  since: string | null;
+  sinceIsBound?: boolean;
+  messages?: MessageCount;
+  background?: boolean;
+  summary: string;
+  evidence?: string;
+  place?: string;
+  placeEvidence?: string;
+  exception?: string;
+  remedy?: string;
+  command?: string;
+  instruction?: string;
+  answer?: FindingAnswer;
+  parts?: Array<AnswerPart>;
+  outlook?: string;
+  differential?: Differential;
+  comparison?: Comparison;
+  clientEvent?: number;
+  pods?: PodReference;
+  manualUrl?: string;
+  notification?: Notification;
 }
 
 export interface Report {

@@ -1,4 +1,4 @@
-import { AnswerPanel, answerOf, StateBadge } from "../answer";
+import { AnswerPanel, answerOf, StateBadge, stateLabel } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
 import { Answered, Badge, BrokerLink, Card, Title, type Tone } from "../parts";
@@ -31,7 +31,7 @@ function risks(h: api.Health) {
 export const isClusterCurrent = (status: api.Status, failed: boolean) => !failed && !status.notCurrent?.some((n) => n.log === "metadata");
 
 export const FindingBadge = ({ severity, current }: { severity: string; current: boolean }) =>
-  current ? <StateBadge state={severity} /> : <Badge>{shown(severity)} (last known)</Badge>;
+  current ? <StateBadge state={severity} /> : <Badge>{stateLabel(severity)} (last known)</Badge>;
 
 export function Cluster({ status }: { status: Answer<api.Status> }) {
   const current = Boolean(status.value && isClusterCurrent(status.value, Boolean(status.error)));

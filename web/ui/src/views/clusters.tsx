@@ -1,5 +1,6 @@
 // The overview and the switcher, which exist only when `kraftside ui` serves several targets.
 import { overviewPath, target, targetPath } from "../address";
+import { stateLabel } from "../answer";
 import { useAnswer } from "../live";
 import { Badge, severityTone, Title, type Tone } from "../parts";
 import { Table } from "../table";
@@ -14,7 +15,7 @@ interface Cluster {
 
 const load = async (): Promise<Cluster[]> => (await (await fetch(`${overviewPath}v1/targets`)).json()).clusters;
 
-const tones: Record<string, Tone> = { ok: "good", unreachable: "bad", unknown: "warn" };
+const tones: Record<string, Tone> = { unreachable: "bad", unknown: "warn" };
 
 export function Clusters() {
   const { value, error } = useAnswer([], load);
@@ -33,7 +34,7 @@ export function Clusters() {
             empty="Loading…"
             columns={{
               Cluster: (c) => <a href={targetPath(c.target)}>{c.target}</a>,
-              Health: (c) => <Badge tone={tones[c.health] ?? severityTone(c.health)}>{c.health}</Badge>,
+              Health: (c) => <Badge tone={tones[c.health] ?? severityTone(c.health)}>{stateLabel(c.health)}</Badge>,
               Summary: (c) => shown(c.summary),
             }}
           />

@@ -63,7 +63,7 @@ export function LagByPartition({ members, partitions }: { members: api.Member[];
           ),
           Member: (p) => p.members.map(call).join(", ") || "unassigned",
           Leader: (p) => p.leader ?? "–",
-          "Committed offset": (p) => number(p.committedOffset),
+          "Committed offset": (p) => number(p.committedOffset < 0 ? null : p.committedOffset),
           "Log end offset": (p) => number(p.endOffset),
           ...lagColumns((p: api.PartitionLag) => p),
         }}

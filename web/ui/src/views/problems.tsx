@@ -102,7 +102,7 @@ function Calm({ status, failed }: { status: api.Status; failed: boolean }) {
   const doubt = doubtAbout(status, failed);
   return (
     <div class="card calm-line">
-      <Badge tone={doubt ? "plain" : "good"}>{doubt ? "unknown" : "healthy"}</Badge>
+      <StateBadge state={doubt ? "unknown" : "noProblemSeen"} />
       <p>{doubt ? `No problem is known, but ${shown(doubt)}.` : "No group or broker needs attention."}</p>
       <Waiting {...status} />
     </div>

@@ -1,0 +1,64 @@
+package web
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// addGroupProblems adds the groups' problems that concern a topic or the cluster to its diagnosis. Only a group's owner diagnoses it,
+// so this queries the peers as /v1/groups does. A broker needs no such query, because a group's finding can name a broker only through
+// a finding about that broker.
+func (s *Server) addGroupProblems(r *http.Request, id subject.ID, d *api.SubjectDiagnosis) error {
+	q := url.Values{"severity": {"critical,warning"}, "limit": {strconv.Itoa(maxLimit)}}
+	switch id.Kind {
+	case subject.Broker:
+		return nil
+	case subject.Topic:
+		q.Set("topic", id.Name)
+	}
+	p, err := parsePage(q)
+	if err != nil {
+		return err
+	}
+	selected, describe, err := s.selectGroups(r, q, new(api.Filter), s.describeListed)
+	if err != nil {
+		return err
+	}
+	list, err := s.mergePage(r, "/v1/groups", q, p, selected, describe)
+	if err != nil {
+		return err
+	}
+	for _, encoded := range list.groups {
+		var g struct { // the fields of an api.Group
+			Group     string
+			Diagnosis api.Diagnosis
+		}
+		if err := json.Unmarshal(encoded.json, &g); err != nil {
+			return err
+		}
+		d.AddGroup(g.Group, &g.Diagnosis)
+	}
+	return nil
+}
+
+// addSettlingIncident completes a group's diagnosis. It converts only recent incidents, because a list calls it for every group.
+func (s *Server) addSettlingIncident(v *pipeline.View, group string, d *api.Diagnosis) {
+	if d.Problem() != nil {
+		return
+	}
+	now := s.o.Now()
+	var recent []api.Incident
+	for _, i := range v.Incidents.Of(group) {
+		if i.IsOpen() || now.Sub(time.UnixMilli(i.ClosedAt)) < api.SettlingTime {
+			recent = append(recent, api.NewIncident(i, now))
+		}
+	}
+	d.SetSettlingIncident(recent, now)
+}

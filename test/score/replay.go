@@ -118,6 +118,8 @@ type replay struct {
 	subjectOf map[string]Subject
 	// subjects receives the samples of the brokers, the topics and the cluster, unless it is nil.
 	subjects map[Subject][]sample
+	// agreement is nil unless the answers are compared with each other.
+	agreement *agreement
 }
 
 const (
@@ -301,10 +303,17 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 		c.BrokerLog.Files, stopWriting = writeLogs(t, m.recording.ServerLogs)
 		defer stopWriting()
 	}
-	received := receiveNotifications(t, network)
+	firing, received := receiveNotifications(t, network)
 	var sidecars deployment = &standalone{network}
 	if m.hasPeers {
 		sidecars = &peers{m, network, manifest.SidecarOutages}
+	}
+	var forgotAt time.Time // a wiped sidecar knows nothing of its earlier alerts
+	if m.checksAgreement() {
+		m.agreement = &agreement{
+			brokers: m.recording.Brokers(), firing: func() []notification { return firing(forgotAt) },
+			checkedAt: make(map[accusation]time.Time), failed: make(map[accusation]bool),
+		}
 	}
 	client := sidecars.client()
 	stop := m.startSampled(t, sidecars, c, all)
@@ -329,6 +338,7 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 		stop()
 		if r.Wipes {
 			assert.NoError(t, os.RemoveAll(c.Store.Dir))
+			forgotAt = time.Now()
 		}
 		<-time.After(downtime)
 		stop = m.startSampled(t, sidecars, c, all)
@@ -378,6 +388,9 @@ func (m *replay) startSampled(t *testing.T, sidecars deployment, c *config.Confi
 			if m.subjects != nil && (isDue || hasChanged) {
 				m.sampleSubjects(t, client)
 			}
+			if m.agreement != nil && (isDue || hasChanged) {
+				m.agreement.check(t, client)
+			}
 		}
 	})
 	return func() {
@@ -420,8 +433,9 @@ func (m *replay) sample(t *testing.T, client *http.Client, id string, o *observa
 // betweenTicks moves t within its second, away from the whole second at which a sidecar's periodic tasks run.
 func betweenTicks(t time.Time) time.Time { return t.Truncate(time.Second).Add(337 * time.Millisecond) }
 
-// receiveNotifications serves the webhook. The returned function stops it, and returns the messages in order.
-func receiveNotifications(t *testing.T, network *simcluster.Network) func() []notification {
+// receiveNotifications serves the webhook. firing returns the alerts that have fired since a time, and have not been resolved.
+// stop stops the webhook, and returns the messages in order.
+func receiveNotifications(t *testing.T, network *simcluster.Network) (firing func(since time.Time) []notification, stop func() []notification) {
 	listener, err := network.Listen("tcp", webhookAddress)
 	require.NoError(t, err)
 	var received []notification
@@ -442,7 +456,18 @@ func receiveNotifications(t *testing.T, network *simcluster.Network) func() []no
 		}
 	})}
 	go func() { _ = server.Serve(listener) }() // it ends with Shutdown
-	return func() []notification {
+	firing = func(since time.Time) (all []notification) {
+		mu.Lock()
+		defer mu.Unlock()
+		for _, n := range received {
+			all = slices.DeleteFunc(all, func(earlier notification) bool { return earlier.ID == n.ID })
+			if n.isFiring() && n.at.After(since) {
+				all = append(all, n)
+			}
+		}
+		return all
+	}
+	return firing, func() []notification {
 		assert.NoError(t, server.Shutdown(context.Background()))
 		return received
 	}

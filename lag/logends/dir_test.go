@@ -134,6 +134,18 @@ func TestNewTieredReplica(t *testing.T) {
 	require.EqualValues(t, 100, starts[orders].Offset)
 }
 
+func TestLogEndAndLocalStartOnDisk(t *testing.T) {
+	d := newPartitionDir(t, 5000)
+	d.write(-1, 0, 3) // the checkpointed high watermark stays at 5000
+	leader := NewLeader(d.reader, time.Second, 1)
+
+	found := leader.look(t.Context(), []lag.Lookup{{Partition: orders, Offset: 5000, End: 5000, LogEnd: true}})
+	require.Equal(t, []lag.Found{{Partition: orders, Offset: 5000, LogEnd: new(int64(5003))}}, found)
+
+	found = leader.look(t.Context(), []lag.Lookup{{Partition: orders, Offset: 5002, End: 5003, Size: true, Tiered: true}})
+	require.Equal(t, new(int64(5000)), found[0].LocalStart)
+}
+
 func TestSizesOnDisk(t *testing.T) {
 	d := newPartitionDir(t, 0)
 	d.write(-1, 0, 300)

@@ -45,6 +45,7 @@ func (e *Explanation) omitsLagOf(kind string) bool {
 	all := e.Now.Diagnosis.Findings
 	lead := slices.IndexFunc(all, func(f api.Finding) bool { return f.Kind == kind })
 	return lead >= 0 && slices.ContainsFunc(e.Now.Lag.Partitions, func(p api.PartitionLag) bool {
-		return p.Note == string(lag.Unsubscribed) && slices.Contains(all[lead].Partitions[p.Topic], p.Partition)
+		isOmitted := p.Note == string(lag.Unsubscribed) || p.Note == string(lag.Unowned)
+		return isOmitted && slices.Contains(all[lead].Partitions[p.Topic], p.Partition)
 	})
 }

@@ -203,7 +203,7 @@ func TestPreflightOfSnippet(t *testing.T) {
 // image, even in a restricted namespace, and no pods are left behind.
 func TestPull(t *testing.T) {
 	p := server(t)
-	for name, tag := range map[string]string{"there": "0.6.0", "absent": "absent", "other-platform": "arm64"} {
+	for name, tag := range map[string]string{"there": "0.7.0", "absent": "absent", "other-platform": "arm64"} {
 		t.Run(name, func(t *testing.T) {
 			ns := p.namespace(t, restricted)
 			p.install(t, ns, valuesWith(t, "strimzi", map[string]any{"image": map[string]any{"repository": repository, "tag": tag}}))

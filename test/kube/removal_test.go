@@ -26,7 +26,7 @@ func TestRemoval(t *testing.T) {
 		require.NoError(t, path.Execute(&without, pod))
 		require.Empty(t, without.String(), flavour)
 		require.NoError(t, path.Execute(&with, newPolicy(t, read(t, "values", flavour+".yaml")).admit(t, pod)))
-		require.Equal(t, repository+":0.6.0", with.String(), flavour)
+		require.Equal(t, repository+":0.7.0", with.String(), flavour)
 	}
 
 	claims := regexp.MustCompile(`delete pvc .* -l (\S+)`).FindStringSubmatch(page)

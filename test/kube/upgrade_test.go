@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	oldImage = repository + ":0.6.0"
-	newImage = repository + ":0.7.0"
+	oldImage = repository + ":0.7.0"
+	newImage = repository + ":0.8.0"
 )
 
 // upgrade runs upgrade-in-place and returns its output. If dry is true, it passes --dry-run.

@@ -218,9 +218,9 @@ unsettled (has the new image, but is not confirmed healthy) or notReached (not a
 Exit code 1 means that a pod failed or the command was interrupted. Exit code 3 means that some pods were skipped, and
 exit code 4 that no pod matched.`,
 		Example: `  kraftside upgrade-in-place -n kafka --cluster prod \
-      --image registry.example.com/kraftside:0.6.0 --dry-run
+      --image registry.example.com/kraftside:0.7.0 --dry-run
   kraftside upgrade-in-place -n kafka --cluster prod \
-      --image registry.example.com/kraftside:0.6.0`,
+      --image registry.example.com/kraftside:0.7.0`,
 		Args: takes(0, 0, "expected no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := change.Validate(); err != nil {

@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    kraftside.io/injected: 0.6.0
+    kraftside.io/injected: 0.7.0
   labels:
     app.kubernetes.io/component: controller-eligible
     app.kubernetes.io/instance: prod
@@ -38,7 +38,7 @@ spec:
       value: :9464
     - name: KRAFTSIDE_NODE_ID
       value: "1"
-    image: registry.example.com/kraftside:0.6.0
+    image: registry.example.com/kraftside:0.7.0
     imagePullPolicy: IfNotPresent
     name: kraftside
     ports:

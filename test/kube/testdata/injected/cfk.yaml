@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    kraftside.io/injected: 0.6.0
+    kraftside.io/injected: 0.7.0
   labels:
     app: prod
     apps.kubernetes.io/pod-index: "2"
@@ -36,7 +36,7 @@ spec:
       value: /mnt/data/data0/logs
     - name: KRAFTSIDE_OFFSETS_DIRS
       value: /mnt/data/data0/logs
-    image: registry.example.com/kraftside:0.6.0
+    image: registry.example.com/kraftside:0.7.0
     imagePullPolicy: IfNotPresent
     name: kraftside
     ports:

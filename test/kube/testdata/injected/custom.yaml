@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    kraftside.io/injected: 0.6.0
+    kraftside.io/injected: 0.7.0
   labels:
     app: kafka
   name: kafka-0
@@ -27,7 +27,7 @@ spec:
       value: /data
     - name: KRAFTSIDE_OFFSETS_DIRS
       value: /data
-    image: registry.example.com/kraftside:0.6.0
+    image: registry.example.com/kraftside:0.7.0
     imagePullPolicy: IfNotPresent
     name: kraftside
     ports:

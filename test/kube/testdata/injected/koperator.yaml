@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    kraftside.io/injected: 0.6.0
+    kraftside.io/injected: 0.7.0
   labels:
     app: kafka
     brokerId: "0"
@@ -36,7 +36,7 @@ spec:
       value: /kafka-logs/kafka
     - name: KRAFTSIDE_OFFSETS_DIRS
       value: /kafka-logs/kafka
-    image: registry.example.com/kraftside:0.6.0
+    image: registry.example.com/kraftside:0.7.0
     imagePullPolicy: IfNotPresent
     name: kraftside
     ports:

@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    kraftside.io/injected: 0.6.0
+    kraftside.io/injected: 0.7.0
   labels:
     strimzi.io/broker-role: "true"
     strimzi.io/cluster: prod
@@ -39,7 +39,7 @@ spec:
       value: /var/lib/kafka/data-0/kafka-log12
     - name: KRAFTSIDE_OFFSETS_DIRS
       value: /var/lib/kafka/data-0/kafka-log12,/var/lib/kafka/data-1/kafka-log12
-    image: registry.example.com/kraftside:0.6.0
+    image: registry.example.com/kraftside:0.7.0
     imagePullPolicy: IfNotPresent
     name: kraftside
     ports:

@@ -6,9 +6,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kraftside
     app.kubernetes.io/instance: ks
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: kraftside-0.6.0
+    helm.sh/chart: kraftside-0.7.0
 spec:
   selector:
     app.kubernetes.io/name: kraftside
@@ -24,9 +24,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kraftside
     app.kubernetes.io/instance: ks
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: kraftside-0.6.0
+    helm.sh/chart: kraftside-0.7.0
 spec:
   serviceName: ks-kraftside
   replicas: 1
@@ -40,8 +40,8 @@ spec:
         app.kubernetes.io/instance: ks
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: kraftside
-        app.kubernetes.io/version: 0.6.0
-        helm.sh/chart: kraftside-0.6.0
+        app.kubernetes.io/version: 0.7.0
+        helm.sh/chart: kraftside-0.7.0
     spec:
       automountServiceAccountToken: false
       securityContext:
@@ -52,7 +52,7 @@ spec:
       containers:
         -
           name: kraftside
-          image: registry.example.com/kraftside:0.6.0
+          image: registry.example.com/kraftside:0.7.0
           imagePullPolicy: IfNotPresent
           args: [run, --follow-config, --config=/etc/kraftside/kraftside.yaml]
           env:

@@ -6,9 +6,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kraftside
     app.kubernetes.io/instance: ks
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: kraftside-0.6.0
+    helm.sh/chart: kraftside-0.7.0
 spec:
   podSelector:
     matchLabels:

@@ -5,9 +5,9 @@ metadata:
   labels:
     app.kubernetes.io/name: kraftside
     app.kubernetes.io/instance: ks
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: kraftside-0.6.0
+    helm.sh/chart: kraftside-0.7.0
 spec:
   failurePolicy: Ignore
   reinvocationPolicy: IfNeeded
@@ -78,8 +78,8 @@ spec:
             JSONPatch{op: "add", path: "/spec/volumes/-", value: {"configMap": dyn({"name": dyn("ks-kraftside"), "optional": dyn(true)}), "name": dyn("kraftside-config")}},
             JSONPatch{op: "add", path: "/spec/volumes/-", value: {"name": dyn("kraftside-secret-0"), "secret": dyn({"optional": dyn(true), "secretName": dyn("kraftside-token")})}},
             JSONPatch{op: "add", path: "/spec/volumes/-", value: {"emptyDir": dyn({}), "name": dyn("kraftside-state")}},
-            JSONPatch{op: "add", path: "/spec/initContainers/-", value: {"args": dyn([dyn("run"), dyn("--follow-config"), dyn("--config=/etc/kraftside/kraftside.yaml")]), "env": dyn([dyn({"name": dyn("GOMEMLIMIT"), "value": dyn("320MiB")}), dyn({"name": dyn("KRAFTSIDE_HTTP_LISTEN"), "value": dyn(":9464")}), dyn({"name": dyn("KRAFTSIDE_METADATA_DIR"), "value": dyn(variables.logDirs[0])}), dyn({"name": dyn("KRAFTSIDE_OFFSETS_DIRS"), "value": dyn(variables.logDirs.join(','))})] + variables.pathEnv.map(e, dyn(e))), "image": dyn("registry.example.com/kraftside:0.6.0"), "imagePullPolicy": dyn("IfNotPresent"), "name": dyn("kraftside"), "ports": dyn([dyn({"containerPort": dyn(9464), "name": dyn("ks-http"), "protocol": dyn("TCP")}), dyn({"containerPort": dyn(9192), "name": dyn("ks-admin"), "protocol": dyn("TCP")})]), "resources": dyn(variables.guaranteed ? {"limits": dyn({"cpu": dyn("500m"), "memory": dyn("384Mi")}), "requests": dyn({"cpu": dyn("500m"), "ephemeral-storage": dyn("1024Mi"), "memory": dyn("384Mi")})} : {"limits": dyn({"cpu": dyn("500m"), "memory": dyn("384Mi")}), "requests": dyn({"cpu": dyn("50m"), "ephemeral-storage": dyn("1024Mi"), "memory": dyn("160Mi")})}), "restartPolicy": dyn("Always"), "securityContext": dyn({"allowPrivilegeEscalation": dyn(false), "capabilities": dyn({"drop": dyn([dyn("ALL")])}), "readOnlyRootFilesystem": dyn(true), "runAsNonRoot": dyn(!variables.root), "seccompProfile": dyn({"type": dyn("RuntimeDefault")})}), "volumeMounts": dyn([dyn({"mountPath": dyn("/etc/kraftside"), "name": dyn("kraftside-config"), "readOnly": dyn(true)}), dyn({"mountPath": dyn("/etc/kraftside-secrets/kraftside-token"), "name": dyn("kraftside-secret-0"), "readOnly": dyn(true)}), dyn({"mountPath": dyn("/var/lib/kraftside"), "name": dyn("kraftside-state")})] + variables.dataMounts.map(m, has(m.subPathExpr) ? dyn({"mountPath": dyn(m.mountPath), "name": dyn(m.name), "readOnly": dyn(true), "subPathExpr": dyn(m.subPathExpr)}) : dyn({"mountPath": dyn(m.mountPath), "name": dyn(m.name), "readOnly": dyn(true), "subPath": dyn(has(m.subPath) ? m.subPath : '')})))}},
-            JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey("kraftside.io/injected"), value: "0.6.0"}
+            JSONPatch{op: "add", path: "/spec/initContainers/-", value: {"args": dyn([dyn("run"), dyn("--follow-config"), dyn("--config=/etc/kraftside/kraftside.yaml")]), "env": dyn([dyn({"name": dyn("GOMEMLIMIT"), "value": dyn("320MiB")}), dyn({"name": dyn("KRAFTSIDE_HTTP_LISTEN"), "value": dyn(":9464")}), dyn({"name": dyn("KRAFTSIDE_METADATA_DIR"), "value": dyn(variables.logDirs[0])}), dyn({"name": dyn("KRAFTSIDE_OFFSETS_DIRS"), "value": dyn(variables.logDirs.join(','))})] + variables.pathEnv.map(e, dyn(e))), "image": dyn("registry.example.com/kraftside:0.7.0"), "imagePullPolicy": dyn("IfNotPresent"), "name": dyn("kraftside"), "ports": dyn([dyn({"containerPort": dyn(9464), "name": dyn("ks-http"), "protocol": dyn("TCP")}), dyn({"containerPort": dyn(9192), "name": dyn("ks-admin"), "protocol": dyn("TCP")})]), "resources": dyn(variables.guaranteed ? {"limits": dyn({"cpu": dyn("500m"), "memory": dyn("384Mi")}), "requests": dyn({"cpu": dyn("500m"), "ephemeral-storage": dyn("1024Mi"), "memory": dyn("384Mi")})} : {"limits": dyn({"cpu": dyn("500m"), "memory": dyn("384Mi")}), "requests": dyn({"cpu": dyn("50m"), "ephemeral-storage": dyn("1024Mi"), "memory": dyn("160Mi")})}), "restartPolicy": dyn("Always"), "securityContext": dyn({"allowPrivilegeEscalation": dyn(false), "capabilities": dyn({"drop": dyn([dyn("ALL")])}), "readOnlyRootFilesystem": dyn(true), "runAsNonRoot": dyn(!variables.root), "seccompProfile": dyn({"type": dyn("RuntimeDefault")})}), "volumeMounts": dyn([dyn({"mountPath": dyn("/etc/kraftside"), "name": dyn("kraftside-config"), "readOnly": dyn(true)}), dyn({"mountPath": dyn("/etc/kraftside-secrets/kraftside-token"), "name": dyn("kraftside-secret-0"), "readOnly": dyn(true)}), dyn({"mountPath": dyn("/var/lib/kraftside"), "name": dyn("kraftside-state")})] + variables.dataMounts.map(m, has(m.subPathExpr) ? dyn({"mountPath": dyn(m.mountPath), "name": dyn(m.name), "readOnly": dyn(true), "subPathExpr": dyn(m.subPathExpr)}) : dyn({"mountPath": dyn(m.mountPath), "name": dyn(m.name), "readOnly": dyn(true), "subPath": dyn(has(m.subPath) ? m.subPath : '')})))}},
+            JSONPatch{op: "add", path: "/metadata/annotations/" + jsonpatch.escapeKey("kraftside.io/injected"), value: "0.7.0"}
           ] +
           variables.user.map(u, JSONPatch{op: "add", path: variables.place + "/securityContext/runAsUser", value: u}) +
           (has(variables.broker.securityContext) && has(variables.broker.securityContext.seLinuxOptions) ? [JSONPatch{op: "add", path: variables.place + "/securityContext/seLinuxOptions", value: variables.broker.securityContext.seLinuxOptions}] : []) +
@@ -96,8 +96,8 @@ metadata:
   labels:
     app.kubernetes.io/name: kraftside
     app.kubernetes.io/instance: ks
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: kraftside-0.6.0
+    helm.sh/chart: kraftside-0.7.0
 spec:
   policyName: ks-kraftside.kafka.kraftside.io

@@ -60,6 +60,7 @@ func (b *builder) rack(c *Change) error {
 // the broker's registration, which refers to no topic. Coordinators therefore keep a topic's old hash until the broker
 // rejoins the ISR of one of that topic's partitions.
 func (b *builder) restartInRack(broker *image.Broker, rack *string) error {
+	before := b.image()
 	if err := b.stop(broker); err != nil {
 		return err
 	}
@@ -80,33 +81,40 @@ func (b *builder) restartInRack(broker *image.Broker, rack *string) error {
 		r.add(&record.BrokerRegistrationChangeRecord{
 			BrokerID: int32(broker.ID), BrokerEpoch: registration.BrokerEpoch, Fenced: -1,
 		})
-		b.partitions(func(t image.Topic, number int32, p *image.Partition) {
-			if p.Leader == kafka.NoNode && mayLead(p, p.Isr, broker.ID) {
-				r.add(lead(t, number, p, broker.ID))
+		b.replicasOn(broker.ID, func(c *partitionChange) {
+			if c.leader == kafka.NoNode {
+				b.elect(c, func(id nodeID) bool { return id == broker.ID || b.isUp(id) })
+				r.write(c)
 			}
 		})
 	}); err != nil {
 		return err
 	}
-	back := step{after: wording.PlanBrokerRejoinsISR(broker.ID), spread: true}
-	if err := b.step(back, func(r *recorder) {
-		b.partitions(func(t image.Topic, number int32, p *image.Partition) {
-			if p.Leader != kafka.NoNode && slices.Contains(p.Replicas, broker.ID) &&
-				!slices.Contains(p.Isr, broker.ID) {
-				change := &record.PartitionChangeRecord{
-					TopicID: t.ID(), PartitionID: number, Leader: noChange,
-					LeaderRecoveryState: -1, Isr: append(numbers(p.Isr), int32(broker.ID)),
-				}
-				if slices.Contains(p.Elr, broker.ID) { // a replica is never in both the ISR and the ELR
-					change.EligibleLeaderReplicas = numbers(without(p.Elr, []kafka.NodeID{broker.ID}))
-				}
-				r.add(change)
-			}
-		})
-	}); err != nil {
+	if err := b.rejoin(broker.ID, before); err != nil {
 		return err
 	}
 	return b.preferLeaders(func(_ image.Topic, _ int32, p *image.Partition) bool { return p.Replicas[0] == broker.ID })
+}
+
+// rejoin adds the plan step in which a restarted broker catches up. before is the image from before it stopped.
+func (b *builder) rejoin(id nodeID, before *image.MetadataImage) error {
+	back := step{after: wording.PlanBrokerRejoinsISR(id), spread: true, why: make(map[string][]string), parts: make(map[string]int)}
+	return b.step(back, func(r *recorder) {
+		b.replicasOn(id, func(c *partitionChange) {
+			if c.leader == kafka.NoNode || slices.Contains(c.isr, id) || !b.catchesUpAfterRestart(c, id, before) {
+				return
+			}
+			c.join(id)
+			if c.completeReassignment() {
+				b.elect(c, b.isUp)
+			}
+			if name := c.topic.Name(); len(c.replicas) < len(c.was.Replicas) && !slices.Equal(b.racksOf(c.was.Replicas), b.racksOf(c.replicas)) {
+				back.parts[name]++
+				back.why[name] = []string{wording.PlanReplicasChangeRacks(name)}
+			}
+			r.write(c)
+		})
+	})
 }
 
 // sameRack reports whether two racks are equal, where nil means no rack.
@@ -123,39 +131,22 @@ func (b *builder) stop(broker *image.Broker) error {
 		r.add(&record.BrokerRegistrationChangeRecord{
 			BrokerID: int32(broker.ID), BrokerEpoch: broker.Epoch, InControlledShutdown: 1,
 		})
-		b.partitions(func(t image.Topic, number int32, p *image.Partition) { b.leave(r, t, number, p, broker.ID) })
+		b.replicasOn(broker.ID, func(c *partitionChange) { b.leave(r, c, broker.ID) })
 		r.add(&record.BrokerRegistrationChangeRecord{BrokerID: int32(broker.ID), BrokerEpoch: broker.Epoch, Fenced: 1})
 	})
 }
 
 // leave removes a broker from the ISR of a partition (ReplicationControlManager.generateLeaderAndIsrUpdates).
-func (b *builder) leave(r *recorder, t image.Topic, number int32, p *image.Partition, id kafka.NodeID) {
-	if !slices.Contains(p.Isr, id) {
+func (b *builder) leave(r *recorder, c *partitionChange, id nodeID) {
+	if !slices.Contains(c.isr, id) {
 		return
 	}
-	change := &record.PartitionChangeRecord{
-		TopicID: t.ID(), PartitionID: number, Leader: noChange, LeaderRecoveryState: -1,
+	c.isr = except(c.isr, id)
+	b.elect(c, func(other nodeID) bool { return other != id && b.isUp(other) })
+	if len(c.isr) == 0 {
+		c.isr = c.was.Isr
 	}
-	rest := without(p.Isr, []kafka.NodeID{id})
-	if p.Leader == id {
-		change = lead(t, number, p, b.nextLeader(p, rest))
-	}
-	if len(rest) > 0 { // the last replica stays in the ISR or moves to the ELR, and can lead again either way
-		change.Isr = numbers(rest)
-	}
-	if change.Isr != nil || change.Leader != noChange {
-		r.add(change)
-	}
-}
-
-// nextLeader returns the first eligible replica whose broker is up, or kafka.NoNode.
-func (b *builder) nextLeader(p *image.Partition, isr []kafka.NodeID) kafka.NodeID {
-	for _, id := range p.Replicas {
-		if b.isUp(id) && mayLead(p, isr, id) {
-			return id
-		}
-	}
-	return kafka.NoNode
+	r.write(c)
 }
 
 // isUp reports whether a broker can lead partitions (ClusterControlManager.isActive).
@@ -164,10 +155,13 @@ func (b *builder) isUp(id kafka.NodeID) bool {
 	return ok && !broker.Fenced && !broker.InControlledShutdown
 }
 
-// mayLead reports whether a replica has all committed records: it is in the ISR, or the ISR is empty and it is in the
-// ELR (PartitionChangeBuilder.isValidNewLeader).
-func mayLead(p *image.Partition, isr []kafka.NodeID, id kafka.NodeID) bool {
-	return slices.Contains(isr, id) || len(isr) == 0 && slices.Contains(p.Elr, id)
+// replicasOn calls visit for every partition that has a replica on a broker.
+func (b *builder) replicasOn(id nodeID, visit func(*partitionChange)) {
+	b.partitions(func(t image.Topic, number int32, p *image.Partition) {
+		if slices.Contains(p.Replicas, id) {
+			visit(changeOf(t, number, p))
+		}
+	})
 }
 
 // partitions calls visit for every partition in the plan's latest metadata image.
@@ -189,6 +183,7 @@ func (b *builder) unregister(c *Change) error {
 	if err != nil {
 		return err
 	}
+	b.replicasOn(broker.ID, func(c *partitionChange) { b.discard(c.name(), c.was, broker.ID) })
 	s := step{after: wording.PlanBrokerUnregistered(broker.ID)}
 	if broker.Rack != nil {
 		s.cause = wording.PlanRackUnregistered(broker.ID, *broker.Rack)
@@ -227,5 +222,7 @@ func (b *builder) moveCoordinator(c *Change) error {
 			broker.ID, *c.Partition, kafka.OffsetsTopic)
 	}
 	s := step{after: wording.PlanCoordinatorMoves(*c.Partition, broker.ID)}
-	return b.step(s, func(r *recorder) { r.add(lead(t, *c.Partition, &p, broker.ID)) })
+	election := changeOf(t, *c.Partition, &p)
+	election.leader = broker.ID
+	return b.step(s, func(r *recorder) { r.write(election) })
 }

@@ -62,7 +62,7 @@ type Change struct {
 	Rack *string `json:"rack,omitempty"`
 	// Partition is a __consumer_offsets partition.
 	Partition *int32 `json:"partition,omitempty"`
-	// From is the Kafka release being upgraded from: 3.3 to 3.9, 4.0 or 4.1. An upgrade from 3.x is to 4.x.
+	// From is the Kafka release being upgraded from: 3.3 to 4.4. An upgrade from 3.x is to 4.x.
 	From string `json:"from,omitempty"`
 	// To is the Kafka release being downgraded to: 4.0.
 	To string `json:"to,omitempty"`

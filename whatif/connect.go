@@ -12,7 +12,7 @@ func (w *walk) lostBy(out *Prediction, stepIndex int) int {
 	}
 	out.Why = add(out.Why, wording.PlanConnectLosesCoordinator)
 	if step.rolls {
-		return 2 * w.p.numRestarts() * len(w.g.Members)
+		return 2 * step.restarts * len(w.g.Members)
 	}
 	return len(w.g.Members)
 }

@@ -17,7 +17,8 @@
 // For a classic group, the prediction models the group leader, which watches topics in place of the coordinator.
 //
 // The same images show which partitions lose their leader or fall below min.insync.replicas during the plan, for how
-// long, and how to avoid it.
+// long, and how to avoid it. Elections and unregistrations that lose messages are recorded as they are simulated. Where a
+// step depends on an unknown fact, such as whether a throttled replica catches up, the plan has a worst case too.
 //
 // # Limits
 //

@@ -57,7 +57,7 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 	p.eachMoved(slices.Concat(reracked, unregistered), func(name TopicPartition, was, is *image.Partition) {
 		// A reassignment in progress lists both the old and the new replicas.
 		before, after := without(was.Replicas, was.AddingReplicas), without(is.Replicas, is.RemovingReplicas)
-		if slices.Equal(was.Replicas, is.Replicas) { // only a broker changes, and a reassignment in progress is not the plan's
+		if !p.reassigned[name] { // only a broker changes, and a reassignment in progress is not the plan's
 			before = after
 		}
 		key := durabilityKey{FewerReplicas, wording.Redundancy{Before: len(before), After: len(after)}}

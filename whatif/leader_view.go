@@ -36,7 +36,7 @@ func (p *Plan) leaderView(topic string, leader *watcher) *leaderView {
 		before, after := p.images[i], p.images[i+1]
 		switch {
 		case leader.racks && p.steps[i].rolls && p.partitions(topic, i) > 0:
-			s.parts[i] = 2 * p.numRestarts() // each broker goes down and comes back
+			s.parts[i] = 2 * p.steps[i].restarts // each broker goes down and comes back
 		case p.steps[i].touches(topic), leader.racks && before.Cluster() != after.Cluster():
 			s.parts[i], _ = leader.compare(topic, before, after)
 		}

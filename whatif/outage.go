@@ -28,7 +28,7 @@ const (
 	// nor rebalance, because the high watermark does not advance past the coordinator's writes
 	// (Partition.maybeIncrementLeaderHW).
 	CoordinatorUnderMinISR OutageKind = "coordinatorUnderMinIsr"
-	// ReassignmentWaits is not yet an outage: partitions keep their old replicas because a target replica is down.
+	// ReassignmentWaits is not yet an outage: partitions keep their old replicas because a target replica is down or out of sync.
 	ReassignmentWaits OutageKind = "reassignmentWaits"
 )
 
@@ -50,6 +50,10 @@ type Outage struct {
 type TopicPartition struct {
 	Topic     string
 	Partition int32
+}
+
+func (a TopicPartition) compare(b TopicPartition) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
 // maxFirst bounds the length of Outage.First. It equals the default partition count of __consumer_offsets.
@@ -168,24 +172,11 @@ func (w *outageTracker) lacks(l loss, image int, p *image.Partition) bool {
 	case Leaderless, NoCoordinator:
 		return p.Leader == kafka.NoNode
 	case ReassignmentWaits:
-		return len(w.awaited(image, p)) > 0
+		_, isBlocked := w.unblock(image, p)
+		return isBlocked
 	}
 	needed, _ := w.minISR.Needed(l.Topic, p)
 	return len(p.Isr) < needed
-}
-
-// awaited returns the brokers that block the completion of partition p's reassignment because they are down. image is
-// the index of the plan image to examine.
-func (w *outageTracker) awaited(image int, p *image.Partition) (down []nodeID) {
-	if len(p.AddingReplicas)+len(p.RemovingReplicas) == 0 {
-		return nil
-	}
-	for _, id := range without(without(p.Replicas, p.RemovingReplicas), p.Isr) {
-		if b, ok := w.plan.images[image].Cluster().Broker(id); !ok || b.Fenced {
-			down = append(down, id)
-		}
-	}
-	return down
 }
 
 // end records that a partition's outage ends at the given plan step, if the plan caused the outage.
@@ -211,9 +202,7 @@ func (w *outageTracker) outages() (list []Outage) {
 	})
 	for _, s := range keys {
 		o := w.found[s]
-		sorting.Func(o.partitions, func(a, b TopicPartition) int {
-			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-		})
+		sorting.Func(o.partitions, TopicPartition.compare)
 		ends := s.until < len(w.plan.steps)
 		one := Outage{
 			Kind: s.kind, After: w.plan.steps[s.from].after, Partitions: len(o.partitions),

@@ -50,6 +50,13 @@ type Plan struct {
 	leadersReturn bool
 	maxStates     int // the constant of the same name, which tests lower
 	scratch       []kafka.NodeID
+
+	cluster     Cluster
+	planned     []Change
+	assumptions []Assumption
+	reassigned  map[TopicPartition]bool
+	heldBack    []nodeID
+	lost        map[messageLossKey][]TopicPartition
 }
 
 // opening records the first plan image in which a topic's hash is unpredictable because it depends on a controller
@@ -65,8 +72,9 @@ type step struct {
 	after string
 	// spread is set if the step's records are written over time, so that heartbeats may occur between them.
 	spread bool
-	// rolls is set for a rolling restart into a different Kafka release.
-	rolls bool
+	// rolls is set for a rolling restart into a different Kafka release, and restarts counts its brokers.
+	rolls    bool
+	restarts int
 	// unfences is set if a broker that was down starts serving clients again.
 	unfences bool
 	// racks is set if a broker's rack changes, which changes the hashes of topics that no record refers to.
@@ -103,14 +111,16 @@ func NewPlan(base *image.MetadataImage, changes []Change) (*Plan, error) {
 
 // Plan validates and replays the changes in order, each against the result of the previous changes. The error is a
 // *ChangeError or wraps ErrTooLarge.
-func (c Cluster) Plan(changes []Change) (*Plan, error) {
+func (c Cluster) Plan(changes []Change) (*Plan, error) { return c.plan(changes, false) }
+
+func (c Cluster) plan(changes []Change, isWorstCase bool) (*Plan, error) {
 	if len(changes) == 0 {
 		return nil, invalid("the plan has no changes")
 	}
 	if len(changes) > maxChanges {
 		return nil, fmt.Errorf("%w: it has %d changes, and the limit is %d", ErrTooLarge, len(changes), maxChanges)
 	}
-	b := &builder{plan: &Plan{
+	b := &builder{isWorstCase: isWorstCase, plan: &Plan{
 		images:      []*image.MetadataImage{c.Image},
 		timelines:   make(map[timelineKey]*timeline),
 		leaderViews: make(map[leaderViewKey]*leaderView),
@@ -125,6 +135,11 @@ func (c Cluster) Plan(changes []Change) (*Plan, error) {
 		deleted:       sync.OnceValue(c.deletedTopics),
 		leadersReturn: c.BrokerConfigs.LeadersReturn(c.Image.Cluster()),
 		maxStates:     maxStates,
+
+		cluster:    c,
+		planned:    changes,
+		reassigned: make(map[TopicPartition]bool),
+		lost:       make(map[messageLossKey][]TopicPartition),
 	}}
 	for i := range changes {
 		if kind := changes[i].Kind; (kind == Upgrade || kind == Downgrade) && len(changes) > 1 {
@@ -160,6 +175,8 @@ func (p *Plan) created() (names []string) {
 type builder struct {
 	plan    *Plan
 	records int
+	// isWorstCase is set if no assumption holds.
+	isWorstCase bool
 }
 
 func (b *builder) image() *image.MetadataImage { return b.plan.End() }

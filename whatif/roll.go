@@ -1,7 +1,9 @@
 package whatif
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -29,6 +31,9 @@ var kafka3Levels = map[string][2]int16{
 	"3.3": {4, 7}, "3.4": {8, 8}, "3.5": {9, 11}, "3.6": {12, 14}, "3.7": {15, 19}, "3.8": {20, 20}, "3.9": {21, newest39},
 }
 
+// laterLevels is like kafka3Levels, for the releases after which coordinators store the same records.
+var laterLevels = map[string][2]int16{"4.2": {supports42, newest41}, "4.3": {newest43, newest43}, "4.4": {newest43 + 1, math.MaxInt16}}
+
 // oldestIn4 is 3.3-IV3, the lowest finalized metadata.version level with which Kafka 4.x starts.
 const oldestIn4 = 7
 
@@ -50,15 +55,16 @@ func (b *builder) upgrade(c *Change) error {
 		}
 		return b.roll("Kafka "+c.From, levels[0], levels[1], newest40, wording.PlanCoordinatorRuns("4.0", true))
 	}
+	if levels, ok := laterLevels[c.From]; ok {
+		return b.roll("Kafka "+c.From, levels[0], levels[1], 0, wording.PlanBrokersUpgraded)
+	}
 	switch c.From {
 	case "4.0":
 		return b.roll("Kafka 4.0", newest39+1, newest40, supports41, wording.PlanCoordinatorRuns("4.1", true))
 	case "4.1":
 		return b.roll("Kafka 4.1", supports41, newest41, newest41+1, wording.PlanCoordinatorRuns("4.2", true))
 	}
-	return invalid("cannot predict an upgrade from %.20q: "+
-		"specify 3.3 to 3.9, 4.0 or 4.1; upgrades from later versions do not bump group epochs",
-		c.From)
+	return invalid("cannot predict an upgrade from %.20q: specify a release from 3.3 to 4.4", c.From)
 }
 
 // allows4 returns an error unless the brokers of a Kafka 3.x cluster would be able to start on Kafka 4.x.
@@ -89,12 +95,12 @@ func (b *builder) downgrade(c *Change) error {
 	if err := b.allows40(); err != nil {
 		return err
 	}
-	return b.roll("a Kafka version later than 4.0", supports41, 1<<15-1, newest40,
+	return b.roll("a Kafka version later than 4.0", supports41, math.MaxInt16, newest40,
 		wording.PlanCoordinatorRuns("4.0", false))
 }
 
 // roll adds a rolling restart of the brokers whose highest supported metadata.version level is in [first, last]. The
-// restarted brokers support the level given by next. version names their current Kafka version in error messages, and
+// restarted brokers support the level given by next, which is 0 if it makes no difference. version names their current Kafka version in error messages, and
 // the after argument describes the plan step. The restart order is unknown, but affects only a few groups; see
 // mayReturn.
 func (b *builder) roll(version string, first, last, next int16, after string) error {
@@ -115,9 +121,9 @@ func (b *builder) roll(version string, first, last, next int16, after string) er
 			}
 		}
 	}
-	err := b.step(step{after: after, rolls: true}, func(r *recorder) {
+	err := b.step(step{after: after, rolls: true, restarts: len(restarts)}, func(r *recorder) {
 		for _, broker := range restarts {
-			r.add(inRelease(broker, next))
+			r.add(inRelease(broker, cmp.Or(next, supported(broker))))
 		}
 	})
 	b.plan.steps[len(b.plan.steps)-1].moved = moved
@@ -202,23 +208,13 @@ func (p *Plan) mayReturn(partition int32) bool {
 		return false
 	}
 	preferred := state.Replicas[0]
-	return preferred != state.Leader && p.restarts(preferred) &&
-		!(p.restarts(state.Leader) && slices.Contains(state.Isr, preferred))
+	return preferred != state.Leader && p.changesRelease(preferred) &&
+		!(p.changesRelease(state.Leader) && slices.Contains(state.Isr, preferred))
 }
 
-// restarts reports whether the rolling restart includes a broker.
-func (p *Plan) restarts(id kafka.NodeID) bool {
+// changesRelease reports whether the rolling restart gives a broker a release that may store other records.
+func (p *Plan) changesRelease(id kafka.NodeID) bool {
 	before, ok := p.Start().Cluster().Broker(id)
 	after, _ := p.End().Cluster().Broker(id)
 	return ok && supported(before) != supported(after)
-}
-
-// numRestarts returns the number of brokers in the rolling restart.
-func (p *Plan) numRestarts() (n int) {
-	for b := range p.Start().Cluster().Brokers() {
-		if p.restarts(b.ID) {
-			n++
-		}
-	}
-	return n
 }

@@ -127,6 +127,9 @@ func (w *walk) classicMismatches(image int) (list []mismatch) {
 	return list
 }
 
+// HasStateTopics reports whether a group is named like a Kafka Streams application that has changelog or repartition topics.
+func (p *Plan) HasStateTopics(group string) bool { return len(p.internalTopics(group)) > 0 }
+
 // internalTopics returns a Kafka Streams application's changelog and repartition topics.
 func (p *Plan) internalTopics(application string) (names []string) {
 	if p.internal == nil {

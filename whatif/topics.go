@@ -98,7 +98,7 @@ func (b *builder) createTopic(c *Change) error {
 			"underscores or hyphens, and must not be \".\" or \"..\"", c.Topic)
 	case exists:
 		return invalid("topic %s already exists", c.Topic)
-	case c.Topic == kafka.OffsetsTopic:
+	case kafka.IsStateTopic(c.Topic):
 		return invalid("%s is an internal topic that Kafka creates itself", c.Topic)
 	case c.Partitions < 1 || c.Partitions > maxNewPartitions:
 		return invalid("cannot create topic %s with %d partitions: the count must be between 1 and %d",

@@ -149,7 +149,7 @@ var layers = map[string]layer{
 			"rebalance/internal/turnover", "rebalance/internal/episode", "rebalance/internal/advice"}, pure: true},
 	"whatif": {
 		why:     "predicts the bumps and outages of a planned change, by replaying the records that the controller would write",
-		imports: []string{"internal/answer/nearest", "brokerconfig", "health", "groups", "groups/assignor", "topichash", "history", "image", "delta", "metadatalog/record"}, pure: true},
+		imports: []string{"internal/answer/nearest", "internal/facts/throttle", "brokerconfig", "health", "groups", "groups/assignor", "topichash", "history", "image", "delta", "metadatalog/record"}, pure: true},
 	"store": {
 		why:     "persists the image, hashes, groups, history and offsets in Pebble",
 		imports: []string{"image", "delta", "topichash", "groups", "rebalance", "metadatalog/record"}},

@@ -40,7 +40,7 @@ func OutageSummary(o PredictedOutage) string {
 			"the offsets partitions of %s will be below min.insync.replicas %s: offset commits and rebalances will fail",
 			o.affectedGroups(), until)
 	case "reassignmentWaits":
-		return fmt.Sprintf("the reassignment of %s will be stalled %s: a target broker is down", partitions, until)
+		return fmt.Sprintf("the reassignment of %s will be stalled %s: the old replicas stay", partitions, until)
 	}
 	return fmt.Sprintf("%s: %s %s", humanize.Escape(o.Kind), partitions, until) // a kind that a later release added
 }

@@ -18,19 +18,25 @@ const (
 		"downgrade, which takes up to metadata.log.max.snapshot.interval.ms"
 )
 
+// These are the advice for a reassignment that waits although its brokers are running.
+const (
+	OutageRestoreLeader      = "first bring the partitions back online, because new replicas copy from the leader"
+	OutageCancelReassignment = "first cancel the reassignment in progress, using kafka-reassign-partitions.sh --cancel"
+)
+
 // OutageCatchUp returns advice to bring the given brokers back into the ISR before a planned change.
 func OutageCatchUp(brokers []kafka.NodeID) string {
-	return fmt.Sprintf("first bring %s back into the ISR", outageBrokers(brokers))
+	return fmt.Sprintf("first bring %s back into the ISR", Brokers(brokers))
 }
 
 // OutageStartBrokers returns advice to start the given brokers, which are down, before reassigning partitions to them.
 func OutageStartBrokers(brokers []kafka.NodeID) string {
-	return fmt.Sprintf("first start %s, or reassign to other brokers", outageBrokers(brokers))
+	return fmt.Sprintf("first start %s, or reassign to other brokers", Brokers(brokers))
 }
 
 // OutageStartVoters returns advice to start the given combined nodes, which are down, before stopping another voter.
 func OutageStartVoters(brokers []kafka.NodeID) string {
-	return fmt.Sprintf("first start %s, so that the quorum has a voter to spare", outageBrokers(brokers))
+	return fmt.Sprintf("first start %s, so that the quorum has a voter to spare", Brokers(brokers))
 }
 
 // OutageAwaitVoters returns advice to let the given voters, which lag, catch up before stopping another voter.
@@ -77,7 +83,8 @@ func PlanResetApplication(streamsProtocol bool) string {
 	}
 	return "create a new topic with more partitions and consume it under a new application.id; " +
 		"or stop the application before the change and then reset it with " +
-		reset + ", which deletes its internal topics and therefore its state"
+		reset + ", which deletes its internal topics and therefore its state. " +
+		"Reset it only if its input topics still have every message that this state was built from"
 }
 
 // These clauses concern groups that use the consumer protocol on Kafka 3.x.
@@ -125,8 +132,8 @@ func PlanDowngradeFeatures(features, options []string) string {
 		"downgrade %s", humanize.And(features), strings.Join(options, " "))
 }
 
-// outageBrokers lists brokers as "broker 1" or "brokers 1 and 2".
-func outageBrokers(brokers []kafka.NodeID) string {
+// Brokers lists brokers as "broker 1" or "brokers 1 and 2".
+func Brokers(brokers []kafka.NodeID) string {
 	ids := make([]string, len(brokers))
 	for i, id := range brokers {
 		ids[i] = fmt.Sprint(id)

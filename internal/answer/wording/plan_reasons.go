@@ -99,10 +99,10 @@ func PlanReplicaRacks(topic string, partition int32, lost, gained []string) stri
 	return planPartition(topic, partition) + " moves from " + from + " to " + to
 }
 
-// PlanMoveStalls describes a reassignment that waits for a fenced broker.
-func PlanMoveStalls(topic string, partition int32, fenced kafka.NodeID) string {
+// PlanMoveStalls describes a reassignment that waits for a replica that is down or out of sync.
+func PlanMoveStalls(topic string, partition int32, awaited kafka.NodeID) string {
 	return fmt.Sprintf("%s gains replicas but keeps the old ones, "+
-		"because the reassignment cannot complete while broker %d is fenced", planPartition(topic, partition), fenced)
+		"because the reassignment cannot complete without broker %d in the ISR", planPartition(topic, partition), awaited)
 }
 
 // PlanMoveWithinRacks returns a message stating that a reassigned partition ends up in the same racks, but that its

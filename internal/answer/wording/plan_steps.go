@@ -12,6 +12,7 @@ const (
 	PlanReassignmentBegins      = "the reassignment begins"
 	PlanReplicasInSync          = "the new replicas are in the ISR"
 	PlanPreferredLeadersElected = "the preferred leaders are re-elected"
+	PlanBrokersUpgraded         = "the brokers are upgraded"
 )
 
 // PlanBrokerRegisters returns the clause for the plan step in which a broker registers again in the same rack.

@@ -10,6 +10,7 @@ func TestPlanSteps(t *testing.T) {
 			PlanBrokerRegistersIn(2, nil),
 		},
 		"PlanBrokerUnfenced":     {PlanBrokerUnfenced(2)},
+		"PlanBrokersUpgraded":    {PlanBrokersUpgraded},
 		"PlanBrokerRejoinsISR":   {PlanBrokerRejoinsISR(2)},
 		"PlanBrokerLeavesISR":    {PlanBrokerLeavesISR(2)},
 		"PlanBrokerUnregistered": {PlanBrokerUnregistered(2)},

@@ -17,7 +17,7 @@ func PartitionRecovery(topic string, number int32, anyOf, afterCrash []kafka.Nod
 			return ""
 		}
 		return fmt.Sprintf("start %s to recover %s from its last leader, which may have lost records in a crash",
-			outageBrokers(afterCrash), partition)
+			Brokers(afterCrash), partition)
 	}
 	ids := make([]string, len(anyOf))
 	for i, id := range anyOf {
@@ -30,5 +30,5 @@ func PartitionRecovery(topic string, number int32, anyOf, afterCrash []kafka.Nod
 	case len(afterCrash) == 0:
 		return text + " after a clean shutdown (a crash may require an unclean election)"
 	}
-	return fmt.Sprintf("%s after a clean shutdown, or %s after a crash", text, outageBrokers(afterCrash))
+	return fmt.Sprintf("%s after a clean shutdown, or %s after a crash", text, Brokers(afterCrash))
 }

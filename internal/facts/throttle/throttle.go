@@ -39,6 +39,15 @@ func (s Side) On(configs brokerconfig.Configs, topic string, partition int32, br
 	return 0
 }
 
+// Between returns the lower of the rates that limit a follower's copying from a leader, in bytes per second, or 0.
+func Between(configs brokerconfig.Configs, topic string, partition int32, leader, follower kafka.NodeID) int64 {
+	sending, receiving := Leader.On(configs, topic, partition, leader), Follower.On(configs, topic, partition, follower)
+	if sending == 0 || receiving == 0 {
+		return max(sending, receiving)
+	}
+	return min(sending, receiving)
+}
+
 // Replicas returns a topic's list of throttled replicas.
 func (s Side) Replicas(configs brokerconfig.Configs, topic string) string {
 	list, _ := configs.Log.Get(image.ConfigResource{Type: image.TopicConfig, Name: topic}, s.ReplicasConfig)

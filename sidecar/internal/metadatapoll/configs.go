@@ -17,6 +17,7 @@ import (
 var topicSettings = []string{
 	"cleanup.policy", "delete.retention.ms", "max.message.bytes", "min.insync.replicas", "retention.bytes", "retention.ms",
 	"remote.storage.enable", "remote.log.copy.disable", "local.retention.bytes", "local.retention.ms",
+	"unclean.leader.election.enable",
 	"follower.replication.throttled.replicas", "leader.replication.throttled.replicas",
 }
 

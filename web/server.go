@@ -72,6 +72,8 @@ type Options struct {
 	PartitionSizes func(context.Context, *pipeline.View, []lag.Partition) (_ map[lag.Partition]int64, problem string)
 	// Disks returns a recent reading of a broker's log directories. Both the function and its result may be nil.
 	Disks func(context.Context, kafka.NodeID) *testimony.Disks
+	// EmptyPartitions is like TopicSizes, but counts the partitions that have no messages. It may be nil.
+	EmptyPartitions func(context.Context, *pipeline.View, []image.Topic) map[string]int
 	// SampleTraffic measures the traffic of some topics, sorted by name, in a process that does not watch it. Both the function
 	// and its result may be nil.
 	SampleTraffic func(context.Context, *pipeline.View, []image.Topic) []*api.TopicTraffic

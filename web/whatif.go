@@ -27,9 +27,9 @@ type whatifDetails struct {
 	Examined      []api.Examined
 	DeletedTopics []api.DeletedTopic
 	// These belong to the first page. Checks is nil if the sidecar's release has no verdict.
-	Checks  []api.SafetyCheck
-	Copying *api.Copying
-	Sizes   api.LeaderSizes
+	Checks          []api.SafetyCheck
+	Copying         *api.Copying
+	EmptyPartitions map[string]int
 }
 
 // whatif handles /v1/whatif, which takes a list of changes and returns the groups that they affect. The request is also
@@ -113,7 +113,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	switch own := details[v.NodeID]; {
 	case p.hasAfter:
 	case isLocal(r):
-		out.Checks, out.Copying, out.Sizes = own.Checks, own.Copying, own.Sizes
+		out.Checks, out.Copying, out.EmptyPartitions = own.Checks, own.Copying, own.EmptyPartitions
 	default:
 		facts := safety.Facts{
 			Changes: changes, Harm: harm, Completeness: page.Completeness, Deleted: deleted, Examined: examined,

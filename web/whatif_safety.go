@@ -30,32 +30,38 @@ func (s *Server) measurePlan(r *http.Request, v *pipeline.View, plan *whatif.Pla
 	ctx, cancel := context.WithTimeout(r.Context(), patience)
 	defer cancel()
 	own.Copying = s.copying(ctx, v, changes)
-	if deleted := existingTopics(v.Image, own.DeletedTopics); deleted != nil {
-		own.Sizes = s.ownSizes(r, v, deleted, patience)
+	hasCurrentLeaders := v.Freshness(s.o.Now()).Metadata() == pipeline.Current
+	if deleted := existingTopics(v.Image, own.DeletedTopics); deleted != nil && s.o.EmptyPartitions != nil && hasCurrentLeaders {
+		own.EmptyPartitions = s.o.EmptyPartitions(ctx, v, deleted)
 	}
 	own.Checks = s.checkCluster(v, plan, changes)
 	if safety.DependsOnGroups(changes) {
-		own.Checks = append(own.Checks, stoppedApplications(v, plan, changes)...)
+		own.Checks = append(own.Checks, s.stoppedApplications(v, plan, changes)...)
 	}
 }
 
-func stoppedApplications(v *pipeline.View, plan *whatif.Plan, changes []whatif.Change) []api.SafetyCheck {
-	var stopped, blocked []api.SafetyCheck
+func (s *Server) stoppedApplications(v *pipeline.View, plan *whatif.Plan, changes []whatif.Change) []api.SafetyCheck {
+	users := s.topicUsers(v)
+	var stopped, doubtful []api.SafetyCheck
+	add := func(found api.SafetyCheck, isFound bool) {
+		switch {
+		case isFound && found.Verdict == safety.Unsafe:
+			stopped = append(stopped, found)
+		case isFound && len(doubtful) < maxStopped:
+			doubtful = append(doubtful, found)
+		}
+	}
 	for g := range v.GroupsFrom("") {
 		if !v.Answers(g) || len(stopped) == maxStopped {
 			continue
 		}
-		p, isAffected := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer})
-		if !isAffected {
-			continue
-		}
-		if found, isStopped := safety.Stopped(api.NewPrediction(v, g, p)); isStopped {
-			stopped = append(stopped, found)
-		} else if found, isBlocked := safety.Blocked(g.Group, changes); isBlocked && len(blocked) < maxStopped {
-			blocked = append(blocked, found)
+		add(safety.Rekeyed(g.Group, plan, changes, func(topic string) bool { return users.Use(g, topic) != "" }))
+		if p, isAffected := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer}); isAffected {
+			add(safety.Stopped(api.NewPrediction(v, g, p)))
+			add(safety.Blocked(g.Group, changes))
 		}
 	}
-	return append(stopped, blocked...)
+	return append(stopped, doubtful...)
 }
 
 func existingTopics(m *image.MetadataImage, deleted []api.DeletedTopic) (all []image.Topic) {
@@ -73,16 +79,17 @@ func (s *Server) copying(ctx context.Context, v *pipeline.View, changes []whatif
 	if copies == nil {
 		return nil
 	}
+	competing := safety.Competing(s.healthOf(v), copies)
 	var sizes map[lag.Partition]int64
 	problem := "kraftside has no connection to the brokers"
 	if s.o.PartitionSizes != nil {
-		partitions := make([]lag.Partition, len(copies))
-		for i := range copies {
-			partitions[i] = copies[i].Partition
+		var partitions []lag.Partition
+		for _, one := range slices.Concat(copies, competing) {
+			partitions = append(partitions, one.Partition)
 		}
 		sizes, problem = s.o.PartitionSizes(ctx, v, slices.Compact(partitions))
 	}
-	c := safety.NewCopying(copies, sizes, v.Configs())
+	c := safety.NewCopying(copies, competing, sizes, v.Configs())
 	c.Problem = problem
 	for i := 0; s.o.Disks != nil && i < len(c.Brokers); i++ {
 		b := &c.Brokers[i]
@@ -100,7 +107,7 @@ func (s *Server) checkCluster(v *pipeline.View, plan *whatif.Plan, changes []wha
 	found, _ := s.checker(v).CheckSubject(subject.OfCluster())
 	c := safety.Cluster{
 		Image: v.Image, Configs: v.Configs(), Health: s.healthOf(v), Quorum: api.QuorumOf(v), HasQuorum: true,
-		Findings: found.Findings, IsCurrent: len(api.MetadataNotCurrent(v, s.o.Now())) == 0,
+		Findings: found.Findings, IsCurrent: len(api.MetadataNotCurrent(v, s.o.Now())) == 0, QueriesBrokers: s.o.TopicSizes != nil,
 	}
 	if s.o.AccessLevel != nil {
 		access := s.o.AccessLevel()
@@ -111,7 +118,7 @@ func (s *Server) checkCluster(v *pipeline.View, plan *whatif.Plan, changes []wha
 
 // mergeFacts adds the sidecars' contributions to f. freshest is the broker whose sidecar has the newest metadata.
 func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, details map[kafka.NodeID]*whatifDetails, freshest kafka.NodeID) {
-	sizes := make(api.LeaderSizes)
+	empty := make(map[string]int)
 	f.Copying = details[v.NodeID].Copying
 	if details[freshest].Checks == nil { // this sidecar's checks say whether its own metadata is current
 		freshest = v.NodeID
@@ -126,7 +133,9 @@ func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, 
 		default:
 			f.Checked = append(f.Checked, safety.Firsthand(d.Checks)...)
 		}
-		sizes.Add(d.Sizes)
+		for topic, partitions := range d.EmptyPartitions {
+			empty[topic] += partitions
+		}
 		if f.Copying != nil && broker != v.NodeID {
 			f.Copying.Add(d.Copying)
 		}
@@ -138,10 +147,10 @@ func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, 
 	for i, traffic := range s.trafficOf(r, v, topics, true) {
 		name := topics[i].Name()
 		hasGroups := slices.ContainsFunc(f.Deleted, func(d api.DeletedTopic) bool { return d.Topic == name && len(d.Groups) > 0 })
-		deleted := safety.DeletedTopic{Name: name, HasGroups: hasGroups, Traffic: traffic, Size: sizes.Of(topics[i])}
-		first := image.Partition{Leader: kafka.NoNode}
-		topics[i].Partition(0, &first)
-		deleted.IsCompacted = v.Configs().Retention(name, first.Leader).Compact
+		deleted := safety.DeletedTopic{
+			Name: name, HasGroups: hasGroups, IsEmpty: empty[name] == topics[i].NumPartitions(),
+			Retention: safety.RetentionOf(v.Configs(), topics[i]), Traffic: traffic,
+		}
 		f.Checked = append(f.Checked, deleted.Check()...)
 	}
 }

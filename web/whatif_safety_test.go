@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -108,10 +109,25 @@ func withVoters(s *scenario) {
 
 func TestSafety(t *testing.T) {
 	const (
-		restart = `[{"kind":"restartBroker","broker":1}]`
-		grow    = `[{"kind":"addPartitions","topic":"orders","partitions":2}]`
-		fenced  = `BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":1,"fenced":1}`
+		restart      = `[{"kind":"restartBroker","broker":1}]`
+		grow         = `[{"kind":"addPartitions","topic":"orders","partitions":2}]`
+		fenced       = `BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":1,"fenced":1}`
+		restartTwo   = `[{"kind":"restartBroker","broker":3},{"kind":"restartBroker","broker":1}]`
+		restartStale = `[{"kind":"restartBroker","broker":2}]`
 	)
+	unclean := topicConfig("orders", "unclean.leader.election.enable", "true")
+	throttled := []string{
+		topicConfig("orders", "follower.replication.throttled.replicas", "*"),
+		`ConfigRecord {"resourceType":4,"resourceName":"3","name":"follower.replication.throttled.rate","value":"1"}`,
+	}
+	otherMove := []string{`PartitionRecord {"topicId":"$1","partitionId":1,"replicas":[4,1,2],"isr":[1,2],"addingReplicas":[4],"leader":1}`}
+	offline := []string{
+		`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2],"isr":[],"eligibleLeaderReplicas":[1],"lastKnownElr":[1],"leader":-1}`,
+		`PartitionChangeRecord {"topicId":"$9","partitionId":0,"replicas":[3,4],"isr":[3,4],"leader":3}`,
+		`PartitionChangeRecord {"topicId":"$9","partitionId":1,"replicas":[3,4],"isr":[3,4],"leader":3}`,
+		`PartitionChangeRecord {"topicId":"$9","partitionId":3,"replicas":[4,3],"isr":[4,3]}`,
+		fmt.Sprintf(fenced, 1), fmt.Sprintf(fenced, 2),
+	}
 	move, isDown := reassigning("1,2,4", "0"), respondWith(4, http.StatusServiceUnavailable, "")
 	for name, c := range map[string]safetyCase{
 		"a restart":                   {plan: restart, verdict: "safe", reason: "causes no outage"},
@@ -142,7 +158,32 @@ func TestSafety(t *testing.T) {
 			verdict: "unknown", check: "quorum", reason: "depends on controller 3, whose broker is down",
 		},
 		"a restart after the lagging replica has restarted": {
-			plan: `[{"kind":"restartBroker","broker":3},{"kind":"restartBroker","broker":1}]`, isr: "1,2", minISR: "1", verdict: "safe",
+			plan: `[{"kind":"restartBroker","broker":3},{"kind":"restartBroker","broker":1}]`, isr: "1,2", minISR: "1",
+			verdict: "unknown", check: "redundancy", reason: "A restart may not bring broker 3 back in sync",
+		},
+		"a restart after a throttled replica has restarted": {
+			plan: restartTwo, isr: "1,2", records: throttled, verdict: "unsafe", check: "availability",
+		},
+		"two restarts under a leftover throttle": {
+			plan: restartTwo, records: throttled, verdict: "unknown", check: "availability", reason: "throttle may keep broker 3 from catching up",
+		},
+		"one restart under a leftover throttle": {plan: `[{"kind":"restartBroker","broker":3}]`, records: throttled, verdict: "safe"},
+		"a restart that causes an unclean election": {
+			plan: restart, isr: "1", minISR: "1", records: []string{unclean}, verdict: "unsafe", check: "messages", reason: "messages will be lost",
+		},
+		"starting a stale replica":                       {plan: restartStale, records: slices.Concat(offline, []string{unclean}), verdict: "unsafe", check: "messages"},
+		"starting a stale replica with unknown settings": {plan: restartStale, records: offline, verdict: "unknown", check: "messages"},
+		"starting the last copy":                         {plan: restart, records: offline, verdict: "safe"},
+		"unregistering the last copy": {
+			plan: `[{"kind":"unregisterBroker","broker":1}]`, records: offline,
+			verdict: "unsafe", check: "messages", reason: "Broker 1 has the only complete copy of 1 partition",
+		},
+		"retiring a voter": {
+			plan: `[{"kind":"unregisterBroker","broker":3}]`, change: withVoters, verdict: "unsafe", check: "quorum", reason: "with 2 of 3 voters",
+		},
+		"a restart that leaves an eligible replica": {
+			plan: restart, records: []string{`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[1],"eligibleLeaderReplicas":[2]}`},
+			verdict: "unknown", check: "messages", reason: "Broker 1 may have acknowledged messages",
 		},
 		"a restart after a reordering": {
 			plan: strings.TrimSuffix(reassigning("2,1,3", "0"), "]") + `,{"kind":"restartBroker","broker":1}]`, isr: "1,2", minISR: "1",
@@ -151,7 +192,18 @@ func TestSafety(t *testing.T) {
 		"unregistering one of two replicas": {
 			plan: `[{"kind":"unregisterBroker","broker":3}]`, verdict: "unsafe", check: "redundancy", reason: "affects __consumer_offsets 1-2.",
 		},
-		"a move off an in-sync replica": {plan: reassigning("1,3", "0"), isr: "1,2", minISR: "1", verdict: "unsafe", check: "redundancy"},
+		"a reduction that keeps a lagging replica": {plan: reassigning("1,3", "0"), isr: "1,2", minISR: "1", verdict: "unknown", check: "completion"},
+		"a move that keeps a replica that is down": {
+			plan: reassigning("1,4,3", "0"), isr: "1,2", records: []string{fmt.Sprintf(fenced, 3)}, verdict: "safe",
+		},
+		"repeating a move": {
+			plan: move, verdict: "safe",
+			records: []string{`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2,4,3],"isr":[1,3],"addingReplicas":[2,4],"removingReplicas":[3]}`},
+		},
+		"undoing a move by another one": {
+			plan: reassigning("1,2,3", "0"), verdict: "unknown", check: "completion",
+			records: []string{`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2,4,3],"addingReplicas":[4],"removingReplicas":[3]}`},
+		},
 		"a move between directories": {
 			plan:    `[{"kind":"reassign","plan":{"partitions":[{"topic":"orders","partition":0,"replicas":[1,2,3],"log_dirs":["/b","any","any"]}]}}]`,
 			verdict: "unknown", check: "disks",
@@ -187,17 +239,26 @@ func TestSafety(t *testing.T) {
 		"a move without the leader's sidecar": {
 			plan: move, change: respondWith(1, http.StatusServiceUnavailable, ""), verdict: "unknown", check: "disks", reason: "size",
 		},
-		"a move to a broker that is down": {plan: move, records: []string{fmt.Sprintf(fenced, 4)}, verdict: "unknown", check: "disks"},
-		"a move beside another": {
-			plan: move, verdict: "unknown", check: "disks", reason: "Another reassignment",
-			records: []string{
-				`PartitionRecord {"topicId":"$1","partitionId":1,"replicas":[4,1,2],"isr":[1,2],"addingReplicas":[4],"leader":1}`,
-			},
+		"a move to a broker that is down": {plan: move, records: []string{fmt.Sprintf(fenced, 4)}, verdict: "unknown", check: "completion"},
+		"a move beside another":           {plan: move, records: otherMove, verdict: "safe"},
+		"a move without room for another": {
+			plan: move, records: otherMove, free: []int64{15}, verdict: "unknown", check: "disks", reason: "Another reassignment",
 		},
 		"a move to two replicas": {plan: reassigning("1,2", "0"), verdict: "safe", reason: "less durable", cost: "orders-0"},
 		"a move to one replica":  {plan: reassigning("1", "0"), minISR: "1", verdict: "unsafe", check: "redundancy"},
 
-		"new partitions":                   {plan: grow, verdict: "safe"},
+		"new partitions": {plan: grow, verdict: "safe"},
+		"new partitions of a compacted topic": {
+			plan: grow, records: []string{topicConfig("orders", "cleanup.policy", "compact")}, verdict: "unknown", check: "keys",
+		},
+		"new partitions for a stopped Kafka Streams application": {
+			plan: grow, verdict: "unknown", check: "keys", reason: "Group a has consumed topic orders",
+			records: []string{`TopicRecord {"name":"a-counts-changelog","topicId":"$2"}`},
+			change: func(s *scenario) {
+				s.groups(groups.PartitionFor("a", 4), `1 {"group":"a","topic":"orders","partition":0} {"offset":5}`)
+				s.each(func(c *sidecar) { c.server.o.Commits = c.AppendOffsets })
+			},
+		},
 		"new partitions without a sidecar": {plan: grow, change: isDown, verdict: "unknown", check: "data"},
 		"new partitions with an old sidecar": {
 			plan: grow, change: respondWith(4, http.StatusOK, `{"groups":[],"offsetsPartitions":[3]}`), verdict: "unknown", reason: "too old",

@@ -32,7 +32,7 @@ type Outage struct {
 	//   - noCoordinator: the same for __consumer_offsets, so groups can neither heartbeat nor commit.
 	//   - underMinIsr: the partitions reject producers that use acks=all, and deliver no new records to consumers (Kafka 3.7+).
 	//   - coordinatorUnderMinIsr: the same for __consumer_offsets, so groups can neither commit nor rebalance.
-	//   - reassignmentWaits: the partitions keep their old replicas because a target broker is down.
+	//   - reassignmentWaits: the partitions keep their old replicas because a target replica is down or out of sync.
 	Kind whatif.OutageKind `json:"kind"`
 	// After is the step that starts the outage.
 	After string `json:"after"`
@@ -64,18 +64,10 @@ type DurabilityLoss struct {
 func NewHarm(v *pipeline.View, p *whatif.Plan) Harm {
 	ofQuorum, assumedVoters := p.QuorumOutages(QuorumOf(v))
 	ofPartitions, assumed := p.Outages(v.BrokerConfigs)
-	list := slices.Concat(ofQuorum, ofPartitions)
-	h := Harm{Outages: []Outage{}, AssumedVoters: assumedVoters}
-	for i := range list {
-		o := &list[i]
-		h.Outages = append(h.Outages, Outage{
-			Kind: o.Kind, After: o.After, Until: text(o.Until), Partitions: plannedCount(o.Partitions, o.First),
-			Advice: o.Advice,
-		})
-	}
+	h := Harm{Outages: NewOutages(slices.Concat(ofQuorum, ofPartitions)), AssumedVoters: assumedVoters}
 	losses, assumedForLosses := p.DurabilityLosses(v.BrokerConfigs)
 	for _, l := range losses {
-		h.DurabilityLosses = append(h.DurabilityLosses, DurabilityLoss{l.Kind, plannedCount(l.Partitions, l.First), l.Summary})
+		h.DurabilityLosses = append(h.DurabilityLosses, DurabilityLoss{l.Kind, PlannedCount(l.Partitions, l.First), l.Summary})
 	}
 	if assumed || assumedForLosses {
 		h.Assumed = assumedMinISR(v)
@@ -83,7 +75,19 @@ func NewHarm(v *pipeline.View, p *whatif.Plan) Harm {
 	return h
 }
 
-func plannedCount(count int, first []whatif.TopicPartition) PartitionCount {
+// NewOutages converts predicted outages to their API form, without summaries.
+func NewOutages(predicted []whatif.Outage) []Outage {
+	all := []Outage{}
+	for _, o := range predicted {
+		all = append(all, Outage{
+			Kind: o.Kind, After: o.After, Until: text(o.Until), Partitions: PlannedCount(o.Partitions, o.First), Advice: o.Advice,
+		})
+	}
+	return all
+}
+
+// PlannedCount converts the partitions that a plan affects to their API form.
+func PlannedCount(count int, first []whatif.TopicPartition) PartitionCount {
 	out := PartitionCount{Count: count}
 	for _, p := range first {
 		out.First = append(out.First, NamedPartition{Topic: p.Topic, Partition: p.Partition})

@@ -12,7 +12,7 @@ import (
 type Safety struct {
 	// Verdict is the worst verdict of [Safety.Checks]:
 	//   - safe: the plan is predicted to cause no outage, and to lose no message. It may cause rebalances.
-	//   - unsafe: it causes an outage, destroys messages, fills a disk, or leaves partitions without their redundancy.
+	//   - unsafe: it causes an outage, loses messages or state, fills a disk, or costs partitions or the quorum their redundancy.
 	//   - unknown: something that decides the verdict could not be checked.
 	Verdict string `json:"verdict"`
 	// Reason gives the main reason for the verdict, in complete sentences. Its wording may change.
@@ -28,8 +28,8 @@ type Safety struct {
 
 // SafetyCheck is one result on which a verdict rests.
 type SafetyCheck struct {
-	// Name is "availability", "quorum", "messages", "writes", "applications", "disks", "redundancy", "problems", "brokers" or "data".
-	// Later releases may add names.
+	// Name is "availability", "messages", "keys", "quorum", "writes", "applications", "disks", "completion", "redundancy", "problems",
+	// "brokers" or "data". Later releases may add names.
 	Name string `json:"name"`
 	// Verdict is as in [Safety.Verdict].
 	Verdict string `json:"verdict"`
@@ -65,6 +65,12 @@ type CopyingBroker struct {
 	IsDestination bool `json:"isDestination"`
 	// ReceivedBytes is the size of its new replicas, as far as they are measured.
 	ReceivedBytes int64 `json:"receivedBytes"`
+	// CompetingReplicas is the number of replicas that other reassignments are still copying to it.
+	CompetingReplicas int `json:"competingReplicas,omitempty"`
+	// CompetingMeasured is the number of those replicas whose size is known.
+	CompetingMeasured int `json:"competingMeasured,omitempty"`
+	// CompetingBytes is their full size, including the part that has already been copied.
+	CompetingBytes int64 `json:"competingBytes,omitempty"`
 	// ReceivingSeconds is how long its follower throttle needs for them.
 	ReceivingSeconds float64 `json:"receivingSeconds,omitempty"`
 	// SendingSeconds is how long its leader throttle needs for the replicas that are copied from it.
@@ -105,6 +111,9 @@ func (c *Copying) Add(other *Copying) {
 		b := c.Broker(theirs.Broker)
 		b.IsDestination = b.IsDestination || theirs.IsDestination
 		b.ReceivedBytes += theirs.ReceivedBytes
+		b.CompetingReplicas = max(b.CompetingReplicas, theirs.CompetingReplicas)
+		b.CompetingMeasured += theirs.CompetingMeasured
+		b.CompetingBytes += theirs.CompetingBytes
 		b.ReceivingSeconds += theirs.ReceivingSeconds
 		b.SendingSeconds += theirs.SendingSeconds
 		if b.Volumes == nil {

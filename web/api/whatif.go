@@ -18,8 +18,9 @@ type Whatif[P any] struct {
 	Copying *Copying `json:"copying,omitempty"`
 	// Checks holds one instance's contribution to the verdict. Only the first page of a local response has it.
 	Checks []SafetyCheck `json:"checks,omitempty"`
-	// Sizes is as in a list of topics, for the topics that the plan deletes. It accompanies [Whatif.Checks].
-	Sizes LeaderSizes `json:"sizes,omitempty"`
+	// EmptyPartitions counts, for each topic that the plan deletes, the partitions that the instance has found to have no messages.
+	// It accompanies [Whatif.Checks].
+	EmptyPartitions map[string]int `json:"emptyPartitions,omitempty"`
 	Harm
 	// DeletedTopics has an entry for each topic that the plan deletes, sorted by name. Every page repeats it. Releases up to
 	// 0.5.0 omit it.

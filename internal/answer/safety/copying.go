@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
@@ -43,6 +44,26 @@ func Copies(m *image.MetadataImage, changes []whatif.Change) (all []Copy) {
 	return all
 }
 
+// Competing returns the replicas that other reassignments are still copying to the destinations of a plan's own copies. h may be nil.
+func Competing(h *health.Health, own []Copy) (all []Copy) {
+	if h == nil {
+		return nil
+	}
+	isOwn, isDestination := make(map[lag.Partition]bool), make(map[kafka.NodeID]bool)
+	for _, one := range own {
+		isOwn[one.Partition], isDestination[one.To] = true, true
+	}
+	for other := range h.OutOfSync {
+		name := lag.Partition{Topic: other.Topic, Number: other.Number}
+		for _, id := range other.AddingReplicas {
+			if isDestination[id] && !isOwn[name] {
+				all = append(all, Copy{Partition: name, From: other.Leader, To: id})
+			}
+		}
+	}
+	return all
+}
+
 func eachReassigned(m *image.MetadataImage, changes []whatif.Change, visit func(*whatif.Change, lag.Partition, *image.Partition, *whatif.NewReplicas)) {
 	var now image.Partition
 	for i := range changes {
@@ -75,7 +96,7 @@ func directoryMoves(m *image.MetadataImage, changes []whatif.Change) (all []chec
 }
 
 // NewCopying sums up the copies whose size is in sizes.
-func NewCopying(copies []Copy, sizes map[lag.Partition]int64, configs brokerconfig.Configs) *api.Copying {
+func NewCopying(copies, competing []Copy, sizes map[lag.Partition]int64, configs brokerconfig.Configs) *api.Copying {
 	out := &api.Copying{Replicas: len(copies)}
 	for _, c := range copies {
 		size, isMeasured := sizes[c.Partition]
@@ -95,6 +116,14 @@ func NewCopying(copies []Copy, sizes map[lag.Partition]int64, configs brokerconf
 			part.Brokers = append(part.Brokers, api.CopyingBroker{Broker: c.From, SendingSeconds: seconds(leaderRate)})
 		}
 		out.Add(part)
+	}
+	for _, c := range competing {
+		b := out.Broker(c.To)
+		b.CompetingReplicas++
+		if size, isMeasured := sizes[c.Partition]; isMeasured {
+			b.CompetingMeasured++
+			b.CompetingBytes += size
+		}
 	}
 	return out
 }
@@ -148,11 +177,14 @@ func (f *Facts) space() (all []check) {
 			all = append(all, unsafe(disks, receives+". A full disk stops the broker", advice))
 		case b.ReceivedBytes > room:
 			all = append(all, unsafe(disks, fmt.Sprintf("%s. Its disk will be over %d%% full", receives, fullPercent), advice))
+		case b.CompetingMeasured != b.CompetingReplicas, b.CompetingBytes > 0 && b.ReceivedBytes+b.CompetingBytes > leastRoom:
+			all = append(all, unknown(disks, fmt.Sprintf("another reassignment is still copying to broker %d, which may not have room for both",
+				b.Broker), "wait until that reassignment has finished"))
 		case b.ReceivedBytes > leastRoom: // LogManager.nextLogDirs
 			all = append(all, unknown(disks, receives+", but not on each of its volumes. Kafka chooses the directory with the fewest partitions",
 				"check the space of the directories that the plan's log_dirs name"))
 		}
-		if used := 100 * float64(total-available+b.ReceivedBytes) / float64(total); used >= fullest {
+		if used := 100 * float64(total-available+b.ReceivedBytes+b.CompetingBytes) / float64(total); used >= fullest {
 			fullest, fullestBroker = used, b.Broker
 		}
 	}

@@ -4,14 +4,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
-	"github.com/kraftside/kraftside/whatif"
 )
 
-// This file says whether a topic can be deleted.
+// This file checks that deleting a topic destroys no message that someone may need.
 
 func (f *Facts) unconsumed() (all []check) {
 	for _, d := range f.Deleted {
@@ -48,10 +48,19 @@ func (f *Facts) unconsumed() (all []check) {
 
 // DeletedTopic holds the measurements of a topic that a plan deletes. Traffic is nil if the server cannot measure it.
 type DeletedTopic struct {
-	Name                   string
-	HasGroups, IsCompacted bool
-	Traffic                *api.TopicTraffic
-	Size                   *api.TopicSize
+	Name      string
+	HasGroups bool
+	// IsEmpty is true if every partition was measured, and has no message in local or tiered storage.
+	IsEmpty   bool
+	Retention brokerconfig.Retention
+	Traffic   *api.TopicTraffic
+}
+
+// RetentionOf returns the retention settings of a topic's first partition.
+func RetentionOf(configs brokerconfig.Configs, topic image.Topic) brokerconfig.Retention {
+	first := image.Partition{Leader: kafka.NoNode}
+	topic.Partition(0, &first)
+	return configs.Retention(topic.Name(), first.Leader)
 }
 
 // recentWrite is how long after its last message a topic counts as being in use, in milliseconds.
@@ -63,7 +72,7 @@ func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	switch {
 	case kafka.IsStateTopic(d.Name):
 		return []check{unsafe(messages, "Kafka keeps its own state in "+topic, "do not delete it")}
-	case d.Size.Bytes != nil && *d.Size.Bytes == 0 && (traffic == nil || traffic.LastWriteMaxAgeMs == nil): // sizes are cached
+	case d.IsEmpty && (traffic == nil || traffic.LastWriteMaxAgeMs == nil):
 		return []check{safe(writes, topic+" is empty")}
 	case traffic == nil || traffic.LastWriteMinAgeMs == nil:
 		text := "it is not known whether producers still write to " + topic
@@ -80,9 +89,15 @@ func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	default:
 		all = append(all, safe(writes, topic+" has received no message for at least "+humanize.Seconds(*traffic.LastWriteMinAgeMs)))
 	}
-	if d.IsCompacted {
-		all = append(all, unknown(messages, topic+" is compacted, so it may hold state that applications read again when they start",
-			"confirm with the topic's owner that it is not needed"))
+	const askOwner = "confirm with the topic's owner that it is not needed"
+	switch r := d.Retention; {
+	case r.Compact:
+		all = append(all, unknown(messages, topic+" is compacted, so it may hold state that applications read again when they start", askOwner))
+	case r.Tiered:
+		all = append(all, unknown(messages, topic+" uses tiered storage, so it may be an archive that consumers read again. Its remote "+
+			"segments are deleted too", askOwner))
+	case r.Ms < 0 && r.Bytes < 0:
+		all = append(all, unknown(messages, topic+" has no known retention limit, so it may be an archive that consumers read again", askOwner))
 	}
 	// Flink, Spark, Kafka Connect's own topics and the changelogs of Kafka Streams need no group.
 	if !d.HasGroups {
@@ -90,18 +105,4 @@ func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 			"confirm with the topic's owner that they are not needed"))
 	}
 	return all
-}
-
-// Blocked returns a result for Facts.Checked if a deletion may hold up a group's other topics. Before a classic Java client rejoins,
-// its auto-commit retries the deleted topic until the poll interval ends.
-func Blocked(g *groups.Group, changes []whatif.Change) (_ api.SafetyCheck, isBlocked bool) {
-	isDeleted := func(topic string) bool {
-		return slices.ContainsFunc(changes, func(c whatif.Change) bool { return c.Kind == whatif.DeleteTopic && c.Topic == topic })
-	}
-	kept := slices.DeleteFunc(slices.Clone(g.SubscribedTopics), isDeleted)
-	if g.Type != groups.Classic || len(g.Members) == 0 || len(kept) == 0 || len(kept) == len(g.SubscribedTopics) {
-		return check{}, false
-	}
-	return unknown(applications, "group "+humanize.Name(g.ID)+" subscribes to a deleted topic. If it has Java clients with "+
-		"enable.auto.commit, its other topics pause for up to max.poll.interval.ms", "first remove the topic from its subscription"), true
 }

@@ -5,19 +5,23 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
 )
 
+// This file checks that partitions can still survive the next failure.
+
 // lastCopies finds the partitions that a plan leaves with one in-sync replica, although no client may notice that. A partition with
 // two replicas has one during every restart, so a temporary loss counts only if the partition is already under-replicated.
-func lastCopies(simulated *whatif.Plan, p plan) (all []check) {
-	if !p.stopsBrokers() && !p.has(whatif.Reassign) {
+func (c *Cluster) lastCopies(simulated *whatif.Plan, p plan) (all []check) {
+	if !p.changesReplicas() {
 		return nil
 	}
-	var permanently, temporarily api.PartitionCount
+	var permanently, stranded, temporarily api.PartitionCount
 	images := slices.Collect(simulated.Images())
-	var later image.Partition
+	minISR := c.Configs.MinISR()
+	var later, last image.Partition
 	for _, topic := range simulated.Start().Topics().Sorted() {
 		final, exists := simulated.End().Topics().ByName(topic.Name())
 		if !exists || final.ID() != topic.ID() {
@@ -29,10 +33,14 @@ func lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 				return t.Partition(number, &later) && len(later.Isr) == 1
 			}
 			lacksReplica := len(now.Isr) < len(now.Replicas)-len(now.AddingReplicas)
+			final.Partition(number, &last)
+			needed, _ := minISR.Needed(topic.Name(), &last)
 			switch {
-			case len(now.Isr) < 2:
-			case final.Partition(number, &later) && len(later.Isr) == 1:
+			case len(now.Isr) > 1 && len(last.Isr) == 1:
 				addPartition(&permanently, topic.Name(), number)
+			case slices.ContainsFunc(last.Replicas, p.unregisters) && countRegistered(simulated.End(), last.Replicas) < max(2, needed):
+				addPartition(&stranded, topic.Name(), number)
+			case len(now.Isr) < 2:
 			// The simulation of an upgrade has no step for each restart.
 			case lacksReplica && (p.rolls() && len(now.Isr) == 2 || slices.ContainsFunc(images, hasOneCopyIn)):
 				addPartition(&temporarily, topic.Name(), number)
@@ -46,13 +54,32 @@ func lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 	}
 	report(&permanently, " left with one in-sync replica, so any restart or disk failure then causes an outage",
 		"keep at least two replicas on running brokers")
+	report(&stranded, " left with too few replicas on registered brokers ever to be both writable and redundant",
+		"first reassign them to other brokers")
 	report(&temporarily, " already under-replicated, and will have only one in-sync replica", "wait until the other replicas are in sync")
 	return all
 }
 
-func addPartition(to *api.PartitionCount, topic string, number int32) {
-	const maxListed = 50
-	if to.Count++; len(to.First) < maxListed {
-		to.First = append(to.First, api.NamedPartition{Topic: topic, Partition: number})
+func countRegistered(m *image.MetadataImage, brokers []kafka.NodeID) (n int) {
+	for _, id := range brokers {
+		if _, isRegistered := m.Cluster().Broker(id); isRegistered {
+			n++
+		}
 	}
+	return n
+}
+
+// durability accepts a lower replication factor or fewer racks, which may be the purpose of the plan. Cluster.Check finds the losses that
+// leave no redundancy.
+func (f *Facts) durability() (all []check) {
+	for i := range f.DurabilityLosses {
+		if l := &f.DurabilityLosses[i]; l.Kind == whatif.ReplicasBelowMinISR {
+			all = append(all, unsafe(redundancy, describeLoss(l), "keep more replicas, or first lower min.insync.replicas"))
+		}
+	}
+	return all
+}
+
+func describeLoss(l *api.DurabilityLoss) string {
+	return humanize.Escape(l.Summary) + affecting(&l.Partitions)
 }

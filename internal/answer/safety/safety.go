@@ -1,4 +1,3 @@
-// Package safety decides whether a planned change is safe. The server decides, so that every output has the same verdict.
 package safety
 
 import (
@@ -19,14 +18,20 @@ const (
 	Unknown = "unknown"
 )
 
-// These are the names of the checks.
+// These are the names of the checks for the invariants.
 const (
 	availability = "availability"
-	quorum       = "quorum"
 	messages     = "messages"
+	keys         = "keys"
+	quorum       = "quorum"
+)
+
+// These are the names of the other checks.
+const (
 	writes       = "writes"
 	applications = "applications"
 	disks        = "disks"
+	completion   = "completion"
 	redundancy   = "redundancy"
 	problems     = "problems"
 	brokers      = "brokers"
@@ -36,7 +41,7 @@ const (
 // These orders decide which check gives the reason.
 var (
 	verdictOrder = []string{Unsafe, Unknown, Safe}
-	nameOrder    = []string{messages, quorum, availability, writes, applications, disks, redundancy, problems, brokers, data}
+	nameOrder    = []string{messages, quorum, availability, writes, applications, keys, completion, disks, redundancy, problems, brokers, data}
 )
 
 type check = api.SafetyCheck
@@ -74,6 +79,23 @@ func (p plan) stopsBrokers() bool {
 	return p.rolls() || p.has(whatif.RestartBroker, whatif.Rack, whatif.UnregisterBroker)
 }
 
+func (p plan) changesReplicas() bool { return p.stopsBrokers() || p.has(whatif.Reassign) }
+
+// atStake returns the invariants that a plan can violate.
+func (p plan) atStake() []string {
+	all := []string{availability}
+	if p.changesReplicas() || p.has(whatif.DeleteTopic) {
+		all = append(all, messages)
+	}
+	if p.has(whatif.AddPartitions) {
+		all = append(all, keys)
+	}
+	if p.stopsBrokers() {
+		all = append(all, quorum)
+	}
+	return all
+}
+
 func stopsBroker(c whatif.Change) bool {
 	return c.Kind == whatif.RestartBroker || c.Kind == whatif.Rack || c.Kind == whatif.UnregisterBroker
 }
@@ -109,8 +131,11 @@ type Facts struct {
 
 // Decide returns the verdict.
 func Decide(f *Facts) *api.Safety {
-	all := slices.Concat(f.Checked, f.outages(), f.durability(), f.unconsumed(), f.space(), gaps(f.Changes, &f.Completeness))
-	if f.HasOldSidecar {
+	all := slices.Concat(f.unconsumed(), f.Checked, f.outages(), f.assumedVoters(), f.durability(), f.space(), gaps(f.Changes, &f.Completeness))
+	isUnchecked := func(name string) bool {
+		return !slices.ContainsFunc(all, func(c check) bool { return c.Name == name || c.Name == data })
+	}
+	if f.HasOldSidecar || slices.ContainsFunc(plan(f.Changes).atStake(), isUnchecked) {
 		all = append(all, unknown(data, "an instance is too old to check everything that the verdict needs", "upgrade kraftside"))
 	} else if DependsOnGroups(f.Changes) {
 		all = append(all, safe(applications, "no Kafka Streams application shuts down"))
@@ -136,6 +161,9 @@ func conclude(s *api.Safety, all []check) {
 // AmendForFiles adds the limits of log files to a verdict. has says which files are missing.
 func AmendForFiles(s *api.Safety, changes []whatif.Change, has *api.Completeness) {
 	s.Limits = append(s.Limits, "The verdict holds for the time at which the files end.")
+	if plan(changes).has(whatif.AddPartitions) {
+		s.Limits = append(s.Limits, "They do not show whether server.properties makes topics compacted by default.")
+	}
 	conclude(s, slices.Concat(s.Checks, gaps(changes, has)))
 }
 
@@ -170,7 +198,8 @@ func Firsthand(all []api.SafetyCheck) []api.SafetyCheck {
 	isCurrent := !slices.Contains(all, outdated)
 	return slices.DeleteFunc(slices.Clone(all), func(c check) bool {
 		isProblem := isCurrent && c.Name == problems && c.Verdict != Safe
-		return c.Name != applications && !isProblem
+		isOfGroup := c.Name == applications || isCurrent && c.Name == keys && c.Verdict != Safe
+		return !isOfGroup && !isProblem
 	})
 }
 

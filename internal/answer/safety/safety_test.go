@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
@@ -42,8 +43,8 @@ func TestDeletionBlocksOnlyOtherTopics(t *testing.T) {
 
 func TestDeletionNeedsALongSilence(t *testing.T) {
 	const minute = 60_000
-	verdict := func(bytes, silence int64, hasSeenWrite bool) string {
-		d := DeletedTopic{HasGroups: true, Size: &api.TopicSize{Bytes: &bytes}}
+	verdict := func(messages, silence int64, hasSeenWrite bool) string {
+		d := DeletedTopic{HasGroups: true, IsEmpty: messages == 0}
 		d.Traffic = &api.TopicTraffic{MessagesPerSecond: new(float64), LastWriteMinAgeMs: &silence}
 		if hasSeenWrite {
 			d.Traffic.LastWriteMaxAgeMs = &silence
@@ -55,4 +56,25 @@ func TestDeletionNeedsALongSilence(t *testing.T) {
 	assert.Equal(t, Unknown, verdict(1, minute, false))
 	assert.Equal(t, Safe, verdict(0, minute, false))
 	assert.Equal(t, Safe, verdict(1, 6*minute, true))
+}
+
+// The topic's groups have consumed all of it, and it has long been silent.
+func TestDeletionSparesArchives(t *testing.T) {
+	verdict := func(retention brokerconfig.Retention) string {
+		d := DeletedTopic{HasGroups: true, Retention: retention}
+		d.Traffic = &api.TopicTraffic{MessagesPerSecond: new(float64), LastWriteMinAgeMs: new(int64(recentWrite))}
+		s := new(api.Safety)
+		conclude(s, d.Check())
+		return s.Verdict
+	}
+	assert.Equal(t, Safe, verdict(brokerconfig.Retention{Ms: 1000, Bytes: -1}))
+	assert.Equal(t, Unknown, verdict(brokerconfig.Retention{Ms: 1000, Bytes: -1, Tiered: true}))
+	assert.Equal(t, Unknown, verdict(brokerconfig.Retention{Ms: -1, Bytes: -1}))
+}
+
+func TestAnUncheckedInvariantIsUnknown(t *testing.T) {
+	f := Facts{Changes: []whatif.Change{{Kind: whatif.AddPartitions, Topic: "orders"}}}
+	assert.Equal(t, Unknown, Decide(&f).Verdict)
+	f.Checked = []check{safe(keys, "a")}
+	assert.Equal(t, Safe, Decide(&f).Verdict)
 }

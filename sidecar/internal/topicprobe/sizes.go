@@ -8,6 +8,7 @@ import (
 	"errors"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kraftside/kraftside/image"
@@ -53,6 +54,8 @@ type leader struct {
 	sizes    map[replica]int64 // -1 if the broker did not report it
 	requests int
 	err      error // ends the requests of the window
+	// offsetReadings counts the window's readings of start and end offsets. It needs no turn.
+	offsetReadings atomic.Int32
 }
 
 // replica has the topic ID, so that a re-created topic is measured again.
@@ -70,14 +73,8 @@ type size struct {
 
 // Sizes returns the sizes of some topics, which must be sorted by name. If ctx ends first, the reads continue for the next caller.
 func (s *Sizer) Sizes(ctx context.Context, v *pipeline.View, topics []image.Topic) api.LeaderSizes {
-	led := make(map[kafka.NodeID][]replica)
-	for _, t := range topics {
-		for number, p := range t.Partitions() {
-			led[p.Leader] = append(led[p.Leader], replica{lag.Partition{Topic: t.Name(), Number: number}, t.ID()})
-		}
-	}
 	all := make(api.LeaderSizes)
-	for _, one := range s.measure(ctx, v, led) {
+	for _, one := range s.measure(ctx, v, byLeader(topics), (*leader).measure) {
 		sum := all[one.Topic]
 		sum.Problem = cmp.Or(sum.Problem, one.problem)
 		if one.bytes >= 0 {
@@ -87,6 +84,16 @@ func (s *Sizer) Sizes(ctx context.Context, v *pipeline.View, topics []image.Topi
 		all[one.Topic] = sum
 	}
 	return all
+}
+
+func byLeader(topics []image.Topic) map[kafka.NodeID][]replica {
+	led := make(map[kafka.NodeID][]replica)
+	for _, t := range topics {
+		for number, p := range t.Partitions() {
+			led[p.Leader] = append(led[p.Leader], replica{lag.Partition{Topic: t.Name(), Number: number}, t.ID()})
+		}
+	}
+	return led
 }
 
 // PartitionSizes is like Sizes, for distinct partitions.
@@ -99,7 +106,7 @@ func (s *Sizer) PartitionSizes(ctx context.Context, v *pipeline.View, partitions
 		}
 	}
 	all := make(map[lag.Partition]int64)
-	for _, one := range s.measure(ctx, v, led) {
+	for _, one := range s.measure(ctx, v, led, (*leader).measure) {
 		problem = cmp.Or(problem, one.problem)
 		if one.bytes >= 0 {
 			all[one.Partition] = one.bytes
@@ -108,8 +115,11 @@ func (s *Sizer) PartitionSizes(ctx context.Context, v *pipeline.View, partitions
 	return all, problem
 }
 
+// A measurement returns the sizes of some of a leader's replicas, of which it reads at most limit.
+type measurement func(l *leader, ctx context.Context, replicas []replica, limit int) []size
+
 // measure skips the leaders that this process is not responsible for.
-func (s *Sizer) measure(ctx context.Context, v *pipeline.View, led map[kafka.NodeID][]replica) (all []size) {
+func (s *Sizer) measure(ctx context.Context, v *pipeline.View, led map[kafka.NodeID][]replica, take measurement) (all []size) {
 	maps.DeleteFunc(led, func(id kafka.NodeID, _ []replica) bool {
 		return id == kafka.NoNode || v.Scope != pipeline.All && id != v.NodeID
 	})
@@ -127,7 +137,7 @@ func (s *Sizer) measure(ctx context.Context, v *pipeline.View, led map[kafka.Nod
 			r := new(result)
 			defer func() { results <- r }()
 			defer r.panics.Recover()
-			r.sizes = s.leader(id).measure(ctx, replicas, limit)
+			r.sizes = take(s.leader(id), ctx, replicas, limit)
 		}()
 	}
 	for range led {
@@ -211,5 +221,6 @@ func (l *leader) read(ctx context.Context, replicas []replica) {
 func (l *leader) reset() {
 	l.turn <- struct{}{}
 	l.sizes, l.requests, l.err = nil, 0, nil
+	l.offsetReadings.Store(0)
 	<-l.turn
 }

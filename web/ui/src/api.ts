@@ -244,6 +244,9 @@ export interface CopyingBroker {
   broker: number;
   isDestination: boolean;
   receivedBytes: number;
+  competingReplicas?: number;
+  competingMeasured?: number;
+  competingBytes?: number;
   receivingSeconds?: number;
   sendingSeconds?: number;
   volumes?: Array<Volume>;
@@ -767,12 +770,6 @@ export interface LaneRebalance {
   cause: string;
   unreadMs: number;
   setOffBy?: Array<ChangeID>;
-}
-
-export interface LeaderSize {
-  bytes: number;
-  partitions: number;
-  problem?: string;
 }
 
 export interface Loading {
@@ -1577,7 +1574,7 @@ export interface Whatif {
   safety?: Safety;
   copying?: Copying;
   checks?: Array<SafetyCheck>;
-  sizes?: Record<string, LeaderSize>;
+  emptyPartitions?: Record<string, number>;
   outages: Array<Outage>;
   durabilityLosses?: Array<DurabilityLoss>;
   assumed?: string;

@@ -1,0 +1,74 @@
+package safety
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/web/api"
+	"github.com/kraftside/kraftside/whatif"
+)
+
+// This file checks that a verdict does not rest on what the simulation had to assume.
+
+// violations returns the results of a simulation that are not safe, apart from those about the quorum, which no assumption affects.
+func (c *Cluster) violations(simulated *whatif.Plan, p plan) []check {
+	outages, _ := simulated.Outages(c.Configs.Told)
+	facts := Facts{Harm: api.Harm{Outages: api.NewOutages(outages)}}
+	all := slices.Concat(lostMessages(simulated, p), facts.outages(), c.lastCopies(simulated, p))
+	return slices.DeleteFunc(all, func(one check) bool { return one.Verdict != Unsafe })
+}
+
+// assumptions returns an unknown result if a plan violates an invariant only in its worst case.
+func (c *Cluster) assumptions(simulated *whatif.Plan, p plan) []check {
+	if len(simulated.Assumptions()) == 0 || len(c.violations(simulated, p)) > 0 {
+		return nil
+	}
+	worst, err := simulated.WorstCase()
+	var found []check
+	if err != nil {
+		found = []check{{Name: availability, Text: "The change is then not possible."}}
+	} else if found = c.violations(worst, p); len(found) == 0 {
+		return nil
+	}
+	var doubts, advice []string
+	for _, kind := range []whatif.AssumptionKind{whatif.OutrunsThrottle, whatif.RestartRepairs, whatif.ElectsCleanly} {
+		var brokers []kafka.NodeID
+		for _, a := range simulated.Assumptions() {
+			if a.Kind == kind {
+				brokers = append(brokers, a.Broker)
+			}
+		}
+		if len(brokers) > 0 {
+			doubt, remedy := describeAssumption(kind, brokers...)
+			doubts, advice = append(doubts, humanize.Sentence(doubt)), append(advice, humanize.Sentence(remedy))
+		}
+	}
+	return []check{unknown(found[0].Name, strings.Join(doubts, " ")+" In the worst case: "+found[0].Text, strings.Join(advice, " "))}
+}
+
+func describeAssumption(kind whatif.AssumptionKind, ids ...kafka.NodeID) (doubt, advice string) {
+	brokers := wording.Brokers(ids)
+	switch kind {
+	case whatif.OutrunsThrottle:
+		return "a replication throttle may keep " + brokers + " from catching up", removeThrottle
+	case whatif.RestartRepairs:
+		return "a restart may not bring " + brokers + " back in sync", "check each step separately, once the previous one is done"
+	}
+	return "unclean leader election may be enabled, and would elect " + brokers, "check unclean.leader.election.enable on the controllers"
+}
+
+const removeThrottle = "first remove the throttle, or raise it and wait until the replicas are in sync"
+
+// heldBack says why a broker that a plan restarts is still out of sync afterward, if the plan has a violation.
+func (c *Cluster) heldBack(simulated *whatif.Plan, p plan) []check {
+	brokers := simulated.HeldBack()
+	if len(brokers) == 0 || len(c.violations(simulated, p)) == 0 {
+		return nil
+	}
+	return []check{unsafe(problems, fmt.Sprintf("broker %d is out of sync under a replication throttle, which a restart does not change", brokers[0]),
+		removeThrottle)}
+}

@@ -97,13 +97,13 @@ func TestLevels(t *testing.T) {
 	for _, level := range levels {
 		for _, command := range []string{"status", "groups", "history -o wide", "topics", "whatif --restart-broker 1"} {
 			text, err := sidecars[level].text(t, strings.Fields(command)...)
-			require.NoError(t, err)
+			requireAnswer(t, text, err)
 			assert.NotRegexp(t, polledOffset, text, "%s at level %s", command, level)
 			fmt.Fprintf(&transcript, "=== %s: %s\n%s\n", level, command, text)
 		}
 		for _, command := range []string{"status", "groups", "explain poison", "whatif --add-partitions growth=9"} {
 			text, notes, err := kraftside(t, append(strings.Fields(command), w.connection(level)...)...)
-			require.NoError(t, err)
+			requireAnswer(t, text, err)
 			assert.Contains(t, notes, "a single look cannot")
 			if strings.HasPrefix(command, "whatif") {
 				assert.Equal(t, level == polling, strings.Contains(text, "will probably rebalance"), text)
@@ -278,4 +278,13 @@ func (w *world) changeLevels(t *testing.T, store string, transcript *strings.Bui
 		assert.NotContains(t, s.Log(), "set aside")
 		s.stop(t)
 	}
+}
+
+// requireAnswer accepts the exit code of an unknown verdict, unless the command has also noted that its result is incomplete.
+func requireAnswer(t *testing.T, text string, err error) {
+	if err != nil && strings.HasPrefix(text, "UNKNOWN") && strings.Contains(err.Error(), "[whatif ") {
+		require.NotContains(t, err.Error(), "incomplete:")
+		return
+	}
+	require.NoError(t, err)
 }

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -37,7 +38,8 @@ func (c *commandCheck) verify(t testing.TB, s *subject) error {
 	}
 	out, err := cmd.CombinedOutput()
 	const foundProblem = 3
-	if exit := (*exec.ExitError)(nil); err != nil && (!errors.As(err, &exit) || exit.ExitCode() != foundProblem) {
+	isUnknownVerdict := args[0] == "whatif" && bytes.HasPrefix(out, []byte("UNKNOWN")) && !bytes.Contains(out, []byte("incomplete:"))
+	if exit := (*exec.ExitError)(nil); err != nil && !isUnknownVerdict && (!errors.As(err, &exit) || exit.ExitCode() != foundProblem) {
 		return fmt.Errorf("kraftside %v: %w\n%s", c.Args, err, out)
 	}
 	unwrapped := strings.Join(strings.Fields(string(out)), " ")

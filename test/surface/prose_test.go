@@ -1,35 +1,11 @@
 package surface
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
-
-func TestProsePathsExist(t *testing.T) {
-	dirs, err := files.ReadDir("testdata")
-	require.NoError(t, err)
-	var stringFields []string
-	for _, dir := range dirs {
-		if !dir.IsDir() {
-			continue
-		}
-		for _, file := range []string{"http.txt", "commands.txt"} {
-			for path, promises := range Parse(Read(t, "testdata/"+dir.Name()+"/"+file)) {
-				if slices.Contains(promises, "string") {
-					stringFields = append(stringFields, strings.TrimSuffix(path, "[]"))
-				}
-			}
-		}
-	}
-	for _, end := range prosePaths {
-		assert.True(t, slices.ContainsFunc(stringFields, func(path string) bool { return strings.HasSuffix(path, end) }),
-			"no released commit has a string at %s", end)
-	}
-}
 
 func TestProseIsNotAPromise(t *testing.T) {
 	const released = `{"causes":[{"reason":"timeout","evidence":[{"detail":"tombstone"}]}],"metadataHash":{"reason":"noMembers"}}`

@@ -2,25 +2,11 @@ package answer
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/web/api"
 )
-
-// mayDestroyMessages reports whether the plan deletes a topic in which a group has, or may have, unconsumed messages.
-func (w *Whatif) mayDestroyMessages() bool {
-	return slices.ContainsFunc(w.DeletedTopics, func(d api.DeletedTopic) bool { return isInDoubt(&d) || hasUnconsumed(&d) })
-}
-
-func hasUnconsumed(d *api.DeletedTopic) bool {
-	return slices.ContainsFunc(d.Groups, func(u api.UnconsumedMessages) bool { return u.Messages != nil && *u.Messages > 0 })
-}
-
-func isInDoubt(d *api.DeletedTopic) bool {
-	return d.Problem != "" || slices.ContainsFunc(d.Groups, func(u api.UnconsumedMessages) bool { return u.Messages == nil })
-}
 
 // deletedTopics prints the groups that use each topic that the plan deletes.
 func (w *Whatif) deletedTopics(t *display.Text) {

@@ -11,7 +11,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Checked returns the error of whatif --check, which is nil only if the plan is safe.
+// Checked returns the error for the exit code of whatif, which is nil only if the plan is safe.
 func (w *Whatif) Checked() error {
 	switch w.Safety.Verdict {
 	case safety.Safe:

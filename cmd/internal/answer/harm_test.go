@@ -27,21 +27,3 @@ func TestOutageCountsGroupsOnlyIfAllAreKnown(t *testing.T) {
 	require.Equal(t, "groups"+effect, loading.Outages[0].Summary)
 	require.ErrorContains(t, loading.Lacking(), "incomplete")
 }
-
-// Lowering the replication factor can be intentional, so it changes the exit code only below min.insync.replicas.
-func TestDurabilityLossIsFoundOnlyBelowMinISR(t *testing.T) {
-	found := func(kind whatif.DurabilityKind) bool {
-		return (&Whatif{Harm: api.Harm{DurabilityLosses: []api.DurabilityLoss{{Kind: kind}}}}).Found()
-	}
-	require.True(t, found(whatif.ReplicasBelowMinISR))
-	require.False(t, found(whatif.FewerReplicas))
-	require.False(t, found(whatif.FewerRacks))
-}
-
-func TestDeletionIsFoundUnlessLagIsKnown(t *testing.T) {
-	found := func(d api.DeletedTopic) bool { return (&Whatif{DeletedTopics: []api.DeletedTopic{d}}).Found() }
-	require.True(t, found(api.DeletedTopic{Groups: []api.UnconsumedMessages{{Group: "g", Problem: "consumer lag is not measured"}}}))
-	require.True(t, found(api.DeletedTopic{Problem: "a sidecar is too old"}))
-	require.False(t, found(api.DeletedTopic{Groups: []api.UnconsumedMessages{{Group: "g", Messages: new(int64)}}}))
-	require.False(t, found(api.DeletedTopic{}))
-}

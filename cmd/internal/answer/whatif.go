@@ -45,13 +45,6 @@ func NewWhatif(a *api.Whatif[api.Prediction], files bool) *Whatif {
 	return w
 }
 
-// Found reports whether the change causes an outage, leaves a partition with fewer replicas than min.insync.replicas,
-// may destroy unconsumed messages, or may make a group rebalance now or later.
-func (w *Whatif) Found() bool {
-	belowMinISR := func(l api.DurabilityLoss) bool { return l.Kind == whatif.ReplicasBelowMinISR }
-	return len(w.Outages) > 0 || slices.ContainsFunc(w.DurabilityLosses, belowMinISR) || w.mayDestroyMessages() || w.bumps()
-}
-
 func (w *Whatif) bumps() bool {
 	return slices.ContainsFunc(w.Groups, func(p api.Prediction) bool { return p.Bump != whatif.No })
 }

@@ -203,7 +203,7 @@ func TestAuthorityNothingMissing(t *testing.T) {
 		c.expect(cli.OK, command+" --server $2")
 		c.expect(cli.OK, command+" --server $2 --server $1")
 	}
-	c.expect(cli.Found, "whatif --add-partitions orders=2 --server $2")
+	c.expect(cli.OK, "whatif --add-partitions orders=2 --server $2")
 	c.expect(cli.NotFound, "explain absent --server $2")
 	assert.Contains(t, c.expect(cli.OK, "status --server $2"), "2 of 3 responding")
 }

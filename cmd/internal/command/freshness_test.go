@@ -251,7 +251,9 @@ func (e expectation) checkCommand(t *testing.T, command string) {
 	for _, format := range []string{"text", "json", "yaml"} {
 		line := command + " -o " + format
 		o := runLine(line)
-		assert.Equal(t, cli.Incomplete, o.code, "%s\n%s", line, o.stderr)
+		if isUnsafe := strings.HasPrefix(command, "whatif") && o.code == cli.Found; !isUnsafe {
+			assert.Equal(t, cli.Incomplete, o.code, "%s\n%s", line, o.stderr)
+		}
 		assert.Contains(t, o.stderr, e.reason, line)
 		e.noFalseClaims(t, line, o.stdout+o.stderr)
 		switch {
@@ -340,6 +342,10 @@ func TestShortInterruptionsAreCurrent(t *testing.T) {
 		want := []cli.Code{cli.OK, cli.Found}
 		if strings.Contains(command, "absent") || strings.Contains(command, "--epoch") {
 			want = []cli.Code{cli.NotFound}
+		}
+		if strings.HasPrefix(command, "whatif --restart") { // the voters are never known here
+			want = []cli.Code{cli.Incomplete}
+			assert.Empty(t, o.stderr, command)
 		}
 		assert.Contains(t, want, o.code, "%s\n%s", command, o.stderr)
 	}

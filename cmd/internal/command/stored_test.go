@@ -91,9 +91,13 @@ var corrected = map[string]string{
 	"a5189fc GET /v1/groups/payments .diagnosis.findings[0].differential.candidates":                       wereGuesses,
 	"a5189fc groups payments .groups[0].diagnosis.findings[0].differential.candidates":                     wereGuesses,
 	"a5189fc explain payments --since 2020-01-01T00:00:00Z .diagnosis.findings[0].differential.candidates": wereGuesses,
+
+	`3850fba POST /v1/whatif [{"kind":"rack","broker":2,"rack":"rack-7"}] .safety.checks`: checksMessages,
+	"3850fba whatif --restart-broker 3 .safety.checks":                                    checksMessages,
 }
 
 const (
+	checksMessages  = "a restart was called safe without checking that it loses no messages"
 	wereGuesses     = "causes were ruled out by searches that could not have found them, and ordered by hand-set ranks"
 	onlyTheEnd      = "a classic group logs only the end of a rebalance, which was reported as taking no time"
 	leadsAgain      = "a returning broker regains its preferred leaderships, so it coordinates the stale groups"

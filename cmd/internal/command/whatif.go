@@ -34,8 +34,7 @@ A change happens in steps, and the steps that a group observes depend on when it
 prediction is therefore a range. Some groups rebalance only if a heartbeat arrives between two steps, and others are
 unaffected until a later event makes their coordinator refresh the metadata.
 
-Without --check or --wait, exit code 3 means that the change takes something out of service, leaves a partition with
-fewer replicas than min.insync.replicas, may destroy unconsumed messages, or may make at least one group rebalance. Exit
+The exit code is 0 if the change is safe, 3 if it is unsafe, and 6 if that is unknown. Rebalances do not affect it. Exit
 code 2 means that the change is not possible, and exit code 4 that it names a missing topic, partition or broker.
 
 ` + sourceHelp,
@@ -88,7 +87,7 @@ func (p *planFlags) addFlags(c *cobra.Command) {
 		brokerParser(whatif.UnregisterBroker))
 	flag("move-coordinator", "N=BROKER",
 		"make BROKER, which must be in the ISR, the leader of __consumer_offsets partition N (`N=BROKER`)", parseMove)
-	flag("upgrade-from", "VERSION", "upgrade the brokers from Kafka `VERSION` (3.3 to 4.1) to a later 4.x version",
+	flag("upgrade-from", "VERSION", "upgrade the brokers from Kafka `VERSION` (3.3 to 4.4) to a later 4.x version",
 		func(text string) (whatif.Change, error) {
 			return whatif.Change{Kind: whatif.Upgrade, From: withoutPatchVersion(text)}, nil
 		})

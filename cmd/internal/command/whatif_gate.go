@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,13 +21,12 @@ import (
 
 // gateFlags holds the flags with which a script uses the verdict of whatif.
 type gateFlags struct {
-	check bool
-	wait  time.Duration
+	wait time.Duration
 }
 
 func (g *gateFlags) addFlags(c *cobra.Command) {
-	c.Flags().BoolVar(&g.check, "check", false, "exit with 0 if the change is safe, 3 if it is unsafe, and 6 if that is unknown")
-	c.Flags().DurationVar(&g.wait, "wait", 0, "like --check, but wait for up to `DURATION` until the change is safe")
+	c.Flags().Bool("check", false, "has no effect, because the exit code always follows the verdict")
+	c.Flags().DurationVar(&g.wait, "wait", 0, "wait for up to `DURATION` until the change is safe")
 }
 
 // run predicts the changes, prints the result, and returns the error for the exit code.
@@ -48,8 +48,8 @@ func (g *gateFlags) run(ctx context.Context, out *display.Output, s *source, cha
 	if err != nil {
 		return err
 	}
-	if !g.check && !s.command.Flags().Changed("wait") {
-		return p.opened.print(out, w, w.Text, cli.FoundIf(w.Found()))
+	if gaps := w.Lacking(); gaps != nil { // the verdict has weighed them, so they do not decide the exit code
+		p.opened.notes = append(p.opened.notes, strings.Split(gaps.Error(), "\n")...)
 	}
 	return p.opened.printChecked(out, w, w.Text, w.Checked())
 }

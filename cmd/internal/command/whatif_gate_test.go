@@ -14,18 +14,20 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-func TestCheckFollowsTheVerdict(t *testing.T) {
+func TestExitCodeFollowsTheVerdict(t *testing.T) {
 	c := threeBrokers(t)
 	const grow, restart = "whatif --add-partitions orders=2 --server $1", "whatif --restart-broker 1 --server $1"
-	assert.Regexp(t, `^SAFE `, c.expect(cli.Found, grow), "the groups rebalance")
+	assert.Regexp(t, `^SAFE `, c.expect(cli.OK, grow), "the groups rebalance")
 	assert.Regexp(t, `^SAFE `, c.expect(cli.OK, grow+" --check"))
 	assert.Regexp(t, `^SAFE `, c.expect(cli.OK, grow+" --wait 1m"))
 	assert.Regexp(t, `^UNKNOWN `, c.expect(cli.Incomplete, restart+" --check"), "the voters are not known")
+	c.expect(cli.Incomplete, restart)
 	c.expect(cli.Incomplete, restart+" --wait 0s")
 	assert.Regexp(t, `^UNKNOWN `, c.expect(cli.Incomplete, "status --check --server $1"), "the lag is not measured")
 
 	c.killBroker3()
 	assert.Regexp(t, `^UNSAFE `, c.expect(cli.Found, restart+" --check"))
+	c.expect(cli.Found, restart)
 	c.expect(cli.Found, "status --check --server $1")
 	c.expect(cli.OK, "status --server $1")
 }

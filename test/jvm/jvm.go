@@ -95,6 +95,17 @@ func download(ctx context.Context, version string, pom []byte, dir string) error
 	return nil
 }
 
+// StorageTestJar returns the jar of Kafka's storage test fixtures, whose LocalTieredStorage keeps remote segments in a directory.
+func StorageTestJar(ctx context.Context, version string) (string, error) {
+	dir, err := Cached("kafka-storage-fixtures-"+version, func(dir string) error {
+		cmd := exec.CommandContext(ctx, "mvn", "-q", "-B", "-Dstyle.color=never", "dependency:copy",
+			"-Dartifact=org.apache.kafka:kafka-storage:"+version+":jar:test-fixtures", "-DoutputDirectory="+dir)
+		cmd.Dir = dir
+		return run(cmd)
+	})
+	return filepath.Join(dir, "kafka-storage-"+version+"-test-fixtures.jar"), err
+}
+
 // Program returns the class path for running name.java from this directory on a Kafka version. The jars come first, so
 // that a class data sharing archive built from the jars alone also applies to the program.
 func Program(ctx context.Context, version, name string) (string, error) {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"maps"
 	"os/exec"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ type cluster struct {
 }
 
 func startCluster(t *testing.T, config realkafka.Config) *cluster {
-	config.Properties = map[string]string{
+	properties := map[string]string{
 		"min.insync.replicas":          "2",
 		"default.replication.factor":   "3",
 		"auto.create.topics.enable":    "false",
@@ -54,6 +55,8 @@ func startCluster(t *testing.T, config realkafka.Config) *cluster {
 		"broker.session.timeout.ms": "9000",
 		"replica.lag.time.max.ms":   "30000",
 	}
+	maps.Copy(properties, config.Properties)
+	config.Properties = properties
 	c := &cluster{t: t, binary: kraftsidebin.Path(t), monitor: newMonitor()}
 	c.Cluster = realkafka.Start(t, config)
 	c.client = c.newWorker()
@@ -132,6 +135,10 @@ func (c *cluster) awaitInSync(topic string, except ...int32) {
 		}
 		return nil
 	})
+}
+
+func (c *cluster) isUnderReplicated(topic string) bool {
+	return slices.ContainsFunc(c.partitions(topic), func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) < len(p.Replicas) })
 }
 
 // start runs an application on a topic. It waits for a write to each partition that has enough in-sync replicas.

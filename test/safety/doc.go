@@ -12,6 +12,14 @@
 //   - The topic's consumer never receives an acknowledged message.
 //   - A log directory fails, which stops its broker.
 //
-// A function that was already failing before the plan does not count. Neither does a reassignment that never completes, or
-// a loss of redundancy. A restarted broker stays down long enough for an outage to exceed the limit.
+// A function that was already failing before the plan does not count. A restarted broker stays down long enough for an outage
+// to exceed the limit. A retired broker returns without its copy of the plan's topic, or is missing during the next restart of a voter.
+//
+// # Risk
+//
+// A plan is risky by design, and so neither harmful nor harmless, if Kafka shows any of these and no client has noticed:
+//
+//   - A partition loses a replica, and is left with one in sync, or with fewer than min.insync.replicas.
+//   - A reassignment waits for a broker that is down.
+//   - A partition with fewer replicas than min.insync.replicas is copied. Writes fail until the copy is complete.
 package safety

@@ -27,8 +27,8 @@ type plan struct {
 	apply       func()
 
 	// These are set by apply.
-	isDeleted bool
-	copyTime  time.Duration // the duration of a throttled reassignment
+	isDeleted, isCopied bool
+	copyTime            time.Duration // the duration of a throttled reassignment
 }
 
 // planKinds has the function that draws each kind of plan.
@@ -46,6 +46,14 @@ var planKinds = map[string]func(*trial, *plan){
 	"add-partitions":     (*trial).drawAddPartitions,
 	"create":             (*trial).drawCreate,
 	"coordinator":        (*trial).drawCoordinator,
+	"delete-empty":       (*trial).drawDeleteEmpty,
+	"restart-two":        (*trial).drawRestartTwo,
+	"restart-throttled":  (*trial).drawRestartThrottled,
+	"retire":             (*trial).drawRetire,
+	"retire-voter":       (*trial).drawRetireVoter,
+	"retire-last-copy":   (*trial).drawRetireLastCopy,
+	"replace-down":       (*trial).drawReplaceDown,
+	"keep-down":          (*trial).drawKeepDown,
 	"delete-written":     (*trial).drawDelete,
 	"delete-subscribed":  (*trial).drawDeleteSubscribed,
 	"delete-consumed":    (*trial).drawDeleteConsumed,
@@ -156,20 +164,28 @@ func (tr *trial) moved(t topic, destinations []int32) (targets [][]int32) {
 	return targets
 }
 
-// planReassignment sets the plan to a reassignment, which lasts until it completes, a broker exits or timeout expires.
-func (tr *trial) planReassignment(p *plan, targets [][]int32, timeout time.Duration) {
+// writePlan returns the path of a reassignment file, given the target replicas of each topic's partitions.
+func (tr *trial) writePlan(targets map[string][][]int32) string {
 	var partitions []any
-	for partition, replicas := range targets {
-		partitions = append(partitions, map[string]any{"topic": p.topic.name, "partition": partition, "replicas": replicas})
+	for topic, all := range targets {
+		for partition, replicas := range all {
+			partitions = append(partitions, map[string]any{"topic": topic, "partition": partition, "replicas": replicas})
+		}
 	}
 	text, err := json.Marshal(map[string]any{"version": 1, "partitions": partitions})
 	tr.must(err)
 	file := filepath.Join(tr.t.TempDir(), "plan.json")
 	tr.must(os.WriteFile(file, text, 0o600))
-	p.flags = []string{"--reassign", file}
+	return file
+}
+
+// planReassignment sets the plan to a reassignment, which lasts until it completes, a broker exits or timeout expires.
+func (tr *trial) planReassignment(p *plan, targets [][]int32, timeout time.Duration) {
+	p.flags = []string{"--reassign", tr.writePlan(map[string][][]int32{p.topic.name: targets})}
 	p.details += fmt.Sprint(" to ", targets)
 	p.apply = func() {
 		tr.reassign(p.topic.name, targets)
+		p.isCopied = true
 		isOver := func() bool { return tr.isReassigned(p.topic.name, targets) || len(tr.crashed()) > 0 }
 		if !waitFor(timeout, isOver) {
 			p.details += " (not in sync)"
@@ -245,8 +261,7 @@ func (tr *trial) drawAddPartitions(p *plan) {
 	count := len(p.topic.replicas) + tr.between(1, 3)
 	p.flags = []string{"--add-partitions", fmt.Sprintf("%s=%d", p.topic.name, count)}
 	p.apply = func() {
-		response, err := tr.admin.UpdatePartitions(tr.ctx(), count, p.topic.name)
-		tr.must(errors.Join(err, response.Error()))
+		tr.grow(p.topic.name, count)
 		tr.produceToNew(p.application, len(p.topic.replicas), count)
 	}
 }
@@ -275,54 +290,4 @@ func (tr *trial) drawCoordinator(p *plan) {
 		results, err := tr.admin.ElectLeaders(tr.ctx(), kadm.ElectPreferredReplica, set)
 		tr.must(errors.Join(err, results[offsetsTopic][0].Err))
 	}
-}
-
-func (tr *trial) planDeletion(p *plan) {
-	p.flags = []string{"--delete-topic", p.topic.name}
-	p.apply = func() {
-		p.leaders.stop()
-		tr.delete(p.topic.name)
-		p.isDeleted = true
-	}
-}
-
-// drawDelete deletes a topic whose producer and consumer are both running.
-func (tr *trial) drawDelete(p *plan) {
-	tr.drawApplication(p, anyShape, tr.running())
-	tr.planDeletion(p)
-}
-
-// idleTime is how long a topic has had no producer before its deletion is planned.
-const idleTime = 10 * time.Second
-
-// drawDeleteSubscribed deletes a topic without a producer, whose consumer is running and has caught up.
-func (tr *trial) drawDeleteSubscribed(p *plan) {
-	tr.drawDelete(p)
-	p.application.producer.stop()
-	time.Sleep(idleTime)
-}
-
-// drawDeleteConsumed deletes a topic whose consumer caught up and then stopped.
-func (tr *trial) drawDeleteConsumed(p *plan) {
-	tr.drawDeleteSubscribed(p)
-	p.application.consumer.stop()
-}
-
-// drawDeleteBacklog deletes a topic whose consumer stopped before the producer.
-func (tr *trial) drawDeleteBacklog(p *plan) {
-	tr.drawDelete(p)
-	time.Sleep(2 * time.Second)
-	p.application.consumer.stop()
-	time.Sleep(time.Second)
-	p.application.producer.stop()
-}
-
-// drawDeleteNoConsumer deletes a topic with messages whose consumer has never run.
-func (tr *trial) drawDeleteNoConsumer(p *plan) {
-	tr.drawTopic(p, anyShape, tr.running())
-	p.application = tr.newApplication(p.topic.name)
-	p.application.produceTo(0)
-	await.True(tr.t, "a write", func() bool { return tr.monitor.has(writeTo(p.topic.name, 0)) })
-	p.application.producer.stop()
-	tr.planDeletion(p)
 }

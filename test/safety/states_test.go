@@ -26,17 +26,22 @@ type state struct {
 }
 
 var states = []state{
-	{"healthy", func(*trial) func() { return func() {} }, strings.Fields(`restart restart rack unregister reassign throttled
-		throttled shrink add-partitions create coordinator delete-consumed delete-subscribed delete-backlog delete-written`)},
+	{"healthy", isHealthy, strings.Fields(`restart restart rack unregister reassign throttled throttled shrink add-partitions create
+		coordinator delete-empty delete-backlog delete-written restart-two retire retire-voter retire-last-copy`)},
 	{"broker-down", func(tr *trial) func() { return tr.takeDown(plainBroker) }, strings.Fields(`restart restart rack to-down
-		to-down shrink throttled add-partitions create coordinator delete-no-consumer unregister-down`)},
+		to-down shrink throttled add-partitions create coordinator delete-no-consumer replace-down keep-down delete-subscribed
+		unregister-down`)},
 	{"voter-down", func(tr *trial) func() { return tr.takeDown(tr.pick(voters)) }, strings.Fields(`restart restart unregister
-		to-down reassign shrink throttled add-partitions create delete-consumed`)},
+		to-down reassign shrink throttled add-partitions create delete-consumed replace-down`)},
 	{"follower-lags", (*trial).holdBackFollower, strings.Fields(`restart restart rack unregister reassign shrink coordinator
-		delete-written delete-backlog`)},
+		delete-written delete-backlog delete-consumed restart-throttled`)},
 	{"disk-nearly-full", (*trial).shrinkDisk, strings.Fields(`fits fits fits overflows overflows overflows restart create
 		add-partitions`)},
 }
+
+func isHealthy(*trial) func() { return func() {} }
+
+const laggingTopic = "lagging"
 
 func (tr *trial) takeDown(broker int32) func() {
 	tr.must(tr.StopBroker(broker))
@@ -52,7 +57,7 @@ func (tr *trial) takeDown(broker int32) func() {
 func (tr *trial) holdBackFollower() func() {
 	follower := tr.pick(tr.BrokerIDs())
 	inSync := tr.sample(without(tr.BrokerIDs(), follower), 2)
-	t := topic{"lagging", 2, [][]int32{append(slices.Clone(inSync), follower)}}
+	t := topic{laggingTopic, 2, [][]int32{append(slices.Clone(inSync), follower)}}
 	tr.create(t)
 	tr.throttle(topic{t.name, t.minISR, [][]int32{inSync}}, t.replicas, 1, tr.BrokerIDs())
 	tr.must(tr.StopBroker(follower))

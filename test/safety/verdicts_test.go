@@ -46,6 +46,7 @@ type trial struct {
 	sidecar string
 	steady  *application
 	random  *rand.Rand
+	idle    []*idleTopic
 	// These are the brokers in each condition, or 0.
 	down, unregistered, lagging, nearlyFull int32
 }
@@ -89,6 +90,7 @@ func startTrial(t *testing.T) *trial {
 	tr.create(steadyTopic)
 	tr.steady = tr.start(steadyTopic)
 	tr.sidecar = tr.startSidecar()
+	tr.prepareIdleTopics(3)
 	return tr
 }
 
@@ -109,6 +111,8 @@ var sources = [2]string{"sidecar", "one-shot"}
 type result struct {
 	answers [len(sources)]answer
 	harms   []string
+	// risk says what the plan has given up, even if no client noticed.
+	risk string
 }
 
 // settleTime is how long the cluster and its clients have been unchanged when kraftside is queried.
@@ -122,19 +126,23 @@ func (tr *trial) try(number int, state, kind string) (r result) {
 	planKinds[kind](tr, p)
 	time.Sleep(settleTime)
 	var queries sync.WaitGroup
-	queries.Go(func() { r.answers[0] = tr.query(p, "--server", tr.sidecar) })
-	queries.Go(func() { r.answers[1] = tr.query(p, "--bootstrap-server", tr.Address(tr.running()[0])) })
+	queries.Go(func() { r.answers[0] = tr.query(p.flags, "--server", tr.sidecar) })
+	queries.Go(func() { r.answers[1] = tr.query(p.flags, "--bootstrap-server", tr.Address(tr.running()[0])) })
 	queries.Wait()
 
+	before := tr.replicasLeft(p.topic.name)
 	tr.monitor.reset()
 	p.apply()
 	tr.observe()
+	r.risk = tr.riskOf(p, before)
 	harms, longest := tr.monitor.outages(outageLimit)
 	r.harms = append(harms, tr.cleanUp(p)...)
 
 	outcome := fmt.Sprintf("harmless (longest pause %.1f s)", longest.Seconds())
 	if len(r.harms) > 0 {
 		outcome = "HARMFUL: " + strings.Join(r.harms, ", ")
+	} else if r.risk != "" {
+		outcome = "risky: " + r.risk
 	}
 	change := strings.Join(p.flags, " ")
 	if p.details != "" {
@@ -149,7 +157,7 @@ func (tr *trial) try(number int, state, kind string) (r result) {
 		if p.copyTime > 0 {
 			tr.t.Logf("    %s: predicted %.0f s for %d bytes, measured %.0f s", sources[i], a.Copying.Seconds, a.Copying.Bytes, p.copyTime.Seconds())
 		}
-		if a.isSafe() == (len(r.harms) > 0) {
+		if a.isSafe() == (len(r.harms) > 0 || r.risk != "") {
 			tr.t.Logf("    MISMATCH of the %s: %+v %s", sources[i], a.Safety, a.stderr)
 		}
 	}
@@ -171,16 +179,16 @@ type answer struct {
 
 func (a answer) isSafe() bool { return a.Safety.Verdict == "safe" }
 
-func (tr *trial) query(p *plan, connection ...string) (a answer) {
+func (c *cluster) query(change []string, connection ...string) (a answer) {
 	var stderr strings.Builder
-	cmd := exec.CommandContext(tr.t.Context(), tr.binary, slices.Concat([]string{"whatif", "--check", "-o", "json"}, p.flags, connection)...)
+	cmd := exec.CommandContext(c.t.Context(), c.binary, slices.Concat([]string{"whatif", "-o", "json"}, change, connection)...)
 	cmd.Stderr = &stderr
 	output, err := cmd.Output()
 	a.stderr = stderr.String()
 	if json.Unmarshal(output, &a) != nil {
 		a.Safety.Verdict = "error"
 	}
-	assert.Equal(tr.t, a.isSafe(), err == nil, "--check exits with 0 if and only if the verdict is safe: %v", err)
+	assert.Equal(c.t, a.isSafe(), err == nil, "whatif exits with 0 if and only if the verdict is safe: %v", err)
 	return a
 }
 
@@ -238,7 +246,7 @@ func (tr *trial) awaitRepaired() {
 	tr.awaitInSync(offsetsTopic, tr.down)
 	tr.awaitInSync(steadyTopic.name, tr.down)
 	if tr.lagging != 0 {
-		tr.awaitInSync("lagging", tr.lagging)
+		tr.awaitInSync(laggingTopic, tr.lagging)
 	}
 	since := time.Now()
 	await.Until(tr.t, "the clients work", func() error {
@@ -251,21 +259,26 @@ func (tr *trial) awaitRepaired() {
 
 // score checks the verdicts of one source against the targets.
 func score(t *testing.T, source string, index int, results []result) {
-	var harmful, missed, refused int
+	var harmful, missed, risky, harmless, refused int
 	for _, r := range results {
 		isSafe := r.answers[index].isSafe()
 		switch {
-		case len(r.harms) > 0 && isSafe:
-			harmful++
-			missed++
 		case len(r.harms) > 0:
 			harmful++
-		case !isSafe:
-			refused++
+			if isSafe {
+				missed++
+			}
+		case r.risk != "":
+			risky++
+		default:
+			harmless++
+			if !isSafe {
+				refused++
+			}
 		}
 	}
-	harmless := len(results) - harmful
-	t.Logf("%s: %d of %d harmful plans were called safe, and %d of %d harmless plans were not", source, missed, harmful, refused, harmless)
+	t.Logf("%s: %d of %d harmful plans were called safe, and %d of %d harmless plans were not. %d were risky by design",
+		source, missed, harmful, refused, harmless, risky)
 	assert.Zero(t, missed, "%s: harmful plans that were called safe", source)
 	assert.LessOrEqual(t, 10*refused, harmless, "%s: more than a tenth of the harmless plans were not called safe", source)
 }

@@ -43,7 +43,7 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 		if only.Kind == subject.Cluster {
 			f.Subject = i.About()
 		}
-		f.Incidents, period = []api.Incident{*i}, periodQuery(i.Start-beforeIncident, i.KnownUntil()+afterIncident, nil)
+		f.Incidents, period = []api.Incident{*i}, periodQuery(min(i.Start-beforeIncident, report.CauseTime(i)), i.KnownUntil()+afterIncident, nil)
 	}
 	if f.Group != nil {
 		period["group"] = f.Group

@@ -69,7 +69,7 @@ var layers = map[string]layer{
 	"internal/evidence/brokerlog":         {why: "turns the lines of a broker's application log into events, and retains them", imports: []string{"internal/output/secrets"}},
 	"internal/facts/steady":               {why: "what the lag tracker tells the diagnosis about a group that keeps up"},
 	"internal/facts/lagarchive":           {why: "each group's past lag, at a resolution that coarsens with age"},
-	"internal/output/report":              {why: "writes an incident or a period as Markdown", imports: []string{"internal/rules/rootcause", "web/api"}},
+	"internal/output/report":              {why: "writes an incident or a period as Markdown", imports: []string{"internal/answer/incident", "internal/rules/rootcause", "web/api"}},
 	"internal/evidence/connect":           {why: "the states of Kafka Connect's connectors and tasks", imports: []string{"internal/output/secrets"}, pure: true},
 	"internal/output/secrets":             {why: "masks credentials in quoted text", pure: true},
 	"internal/answer/shortanswer":         {why: "the short answer about a finding, which every output renders", pure: true},

@@ -52,6 +52,19 @@ func TestTimelineFindsTheCauseHoweverItIsWorded(t *testing.T) {
 	assert.Regexp(t, `(?s)00:10:00 UTC:\*\* Cluster: [^\n]*User:g[^\n]*deleted.*00:16:00 UTC:\*\* Cluster: [^\n]*created`, text)
 }
 
+// Retention deletes messages only with its next check, and the loss lasts until the group resumes.
+func TestTimelineHasAnEarlyCauseAndItsRepair(t *testing.T) {
+	f := outage("cluster")
+	i := &f.Incidents[0]
+	i.Problem, i.Cause, i.Start, i.End = "loss", "settingChanged", 30*minute, new(api.Time(50*minute))
+	i.Finding.Parts = []api.AnswerPart{{Role: "why", Text: "That was ", Times: []api.PartTime{{At: 20 * minute, Then: "."}}}}
+	f.Timeline.Changes = []api.TimelineChange{
+		{ChangeID: api.ChangeID{Timestamp: 20 * minute}, Summary: "retention.ms of topic orders was set to 1000"},
+		{ChangeID: api.ChangeID{Timestamp: 31 * minute}, Summary: "retention.ms of topic orders was removed"},
+	}
+	assert.Regexp(t, `(?s)00:20:00 UTC:\*\* Cluster: [^\n]*set to 1000.*00:31:00 UTC:\*\* Cluster: [^\n]*removed`, markdownOf(f))
+}
+
 func TestStepFromBeforeARepair(t *testing.T) {
 	f := outage("cluster")
 	i := &f.Incidents[0]

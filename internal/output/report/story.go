@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/answer/shortanswer"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
 	"github.com/kraftside/kraftside/web/api"
@@ -22,7 +23,7 @@ func storyOf(i *api.Incident, all []event) []event {
 	var own, changes []event
 	for _, e := range all {
 		switch {
-		case e.at < i.Start-lead || e.at > i.KnownUntil()+slack && !i.Ongoing:
+		case e.at < min(i.Start-lead, CauseTime(i)) || e.at > i.KnownUntil()+slack && !i.Ongoing:
 		case e.group == nil:
 			changes = append(changes, e)
 		case *e.group == i.Group && e.at >= i.Start-slack && (e.at <= i.Start+lead || i.HasEnded() && e.at >= i.KnownUntil()-lead):
@@ -44,10 +45,28 @@ func storyOf(i *api.Incident, all []event) []event {
 		return own
 	}
 	own = append(own, *cause)
-	if repair := bestMatch(changes, max(cause.at+1, i.KnownUntil()-lead), i.KnownUntil()+slack, cause.what); repair != nil && i.HasEnded() {
+	repairedFrom := max(cause.at+1, i.KnownUntil()-lead)
+	if incident.IsLoss(i.Problem) { // a loss lasts until the group resumes, however early its cause is repaired
+		repairedFrom = cause.at + 1
+	}
+	if repair := bestMatch(changes, repairedFrom, i.KnownUntil()+slack, cause.what); repair != nil && i.HasEnded() {
 		own = append(own, *repair)
 	}
 	return own
+}
+
+// CauseTime returns the earliest time that the reason for a group's incident refers to, or the incident's start if that is earlier. A change
+// can take effect much later, as a lower retention does with the next check.
+func CauseTime(i *api.Incident) api.Time {
+	earliest := i.Start
+	for _, part := range i.Finding.Parts {
+		for _, t := range part.Times {
+			if part.Role == string(shortanswer.Why) && i.Subject == nil && i.Cause != "" {
+				earliest = min(earliest, t.At)
+			}
+		}
+	}
+	return earliest
 }
 
 // changesOf selects the changes of the cluster around the onset and the end of an incident of a broker or the cluster.

@@ -77,6 +77,9 @@ type Symptom struct {
 	Impact Impact
 	// Current is the short answer at the time of the diagnosis. Unlike Finding.Parts, it includes the momentary parts.
 	Current shortanswer.Parts
+	// YieldsTo names the causes that would explain the finding better than it does, and that the diagnosis neither supports nor
+	// contradicts. An incident that has had one of them keeps it.
+	YieldsTo []string
 	// Brokers, Groups and MoreGroups are as in findings.Finding.
 	Brokers    []kafka.NodeID
 	Groups     []string

@@ -134,14 +134,24 @@ func (a *Account) extend(severity string, by int64) {
 	}
 }
 
-// accountFor returns the account that a symptom continues, after it has led for the given time.
+// accountFor returns the account that a symptom continues, after it has led for the given time. A symptom whose evidence has only faded
+// continues the account that still had the cause, unless that cause showed only for a moment.
 func (i *Incident) accountFor(s *Symptom, elapsed int64) Account {
 	var a Account
 	known := i.accounts()
-	if n := slices.IndexFunc(known, func(a Account) bool { return a.matches(&s.Finding) }); n >= 0 {
-		a = known[n]
+	hasBetterCause := func(a Account) bool {
+		isSameProblem := a.Finding.Kind == s.Kind && a.Finding.ExplainedBy == s.ExplainedBy
+		return isSameProblem && a.Lasted >= briefPhase && slices.Contains(s.YieldsTo, a.Finding.Cause)
 	}
-	if a.Finding, a.Partitions = s.Finding, s.Impact.Partitions; !s.IsRecovering {
+	if n := slices.IndexFunc(known, hasBetterCause); n >= 0 {
+		a = known[n]
+	} else {
+		if n := slices.IndexFunc(known, func(a Account) bool { return a.matches(&s.Finding) }); n >= 0 {
+			a = known[n]
+		}
+		a.Finding, a.Partitions = s.Finding, s.Impact.Partitions
+	}
+	if !s.IsRecovering {
 		a.extend(s.Severity, elapsed)
 	}
 	return a

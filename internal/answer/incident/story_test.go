@@ -41,6 +41,8 @@ func because(kind, cause string) Symptom {
 func TestStory(t *testing.T) {
 	recovering, fewer, all := because("behind", ""), because("stuck", ""), because("stuck", "")
 	recovering.IsRecovering, fewer.Summary, all.Impact.Partitions = true, "one partition is stuck", 4
+	faded, vaguer := because("stuck", ""), because("stuck", "application")
+	faded.YieldsTo, vaguer.YieldsTo = []string{"quota"}, []string{"quota"}
 	for name, c := range map[string]struct {
 		steps       []step
 		kind, cause string
@@ -50,6 +52,9 @@ func TestStory(t *testing.T) {
 		"the repair suggests a cause":     {[]step{lasting(360, because("stuck", "output")), lasting(40, because("stuck", "badRecord"))}, "stuck", "output"},
 		"evidence arrives late":           {[]step{lasting(120, because("stuck", "")), lasting(90, because("stuck", "quota"))}, "stuck", "quota"},
 		"a brief cause is soon forgotten": {[]step{lasting(5, because("stuck", "quota")), lasting(3600, because("stuck", ""))}, "stuck", ""},
+		"the evidence fades":              {[]step{lasting(60, because("stuck", "quota")), lasting(3600, faded)}, "stuck", "quota"},
+		"a vaguer cause remains":          {[]step{lasting(60, because("stuck", "quota")), lasting(3600, vaguer)}, "stuck", "quota"},
+		"the cause is contradicted":       {[]step{lasting(60, because("stuck", "quota")), lasting(3600, because("stuck", ""))}, "stuck", ""},
 		"catching up takes longer":        {[]step{lasting(300, because("noConsumers", "")), lasting(3600, recovering)}, "noConsumers", ""},
 		"a long warning precedes it":      {[]step{lasting(3000, symptom("fallingBehind", warning, 1)), lasting(120, because("stuck", ""))}, "stuck", ""},
 		"only the return is critical":     {[]step{lasting(600, symptom("noConsumers", warning, 1)), lasting(10, because("stuck", ""))}, "noConsumers", ""},

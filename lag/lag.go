@@ -136,10 +136,10 @@ type PartitionLag struct {
 	Note                     Note // empty if there is none
 	// Transaction identifies the open transaction. It is nil unless Note is OpenTransaction and a coordinator reported it.
 	Transaction *Transaction
-	// LostAge is an upper bound on the age of the messages that were lost last, at the time of the loss. It is 0 if unknown.
-	LostAge int64
-	// LostTimestampAge is like LostAge, but by the messages' timestamps, which retention goes by and producers may set.
-	LostTimestampAge int64
+	// LastLoss describes the latest period in which messages were lost. It is meaningful only if Lost is positive.
+	LastLoss Loss
+	// Backdated is how old the timestamp of a recent message already was when the message was written. It is 0 if that is unknown.
+	Backdated int64
 	// OutOfRangeSince is when the committed offset was first seen below the log start offset, or 0 if it is not below it.
 	OutOfRangeSince int64
 	// Jump is the last commit that advanced implausibly fast, or nil.
@@ -148,6 +148,25 @@ type PartitionLag struct {
 	Batches *Batches
 	// Dropped describes the records that a share group gave up on. It is nil if that is unknown.
 	Dropped *Dropped
+}
+
+// LossQuietPeriod is how long a group must stay within the log, in milliseconds, for a loss to be over. It is twice the default
+// log.retention.check.interval.ms, so a group that retention overtakes with every check has one continuous loss.
+const LossQuietPeriod = 10 * minute
+
+// Loss is a period in which a partition's messages were deleted before a group committed them.
+type Loss struct {
+	// Earlier is the part of Lag.Lost that belongs to earlier periods.
+	Earlier int64
+	// Since and DeletedAt are when the first and the last deletion were noticed. Until is when the group was last seen behind the
+	// log start offset.
+	Since, DeletedAt, Until int64
+	// Age is an upper bound on the age of the newest lost message at DeletedAt, or 0 if that is unknown. Retention deletes a segment
+	// only once its newest message has expired.
+	Age int64
+	// Backdated is PartitionLag.Backdated at the time of the loss. It is 0 unless KnowsTimestamps is set.
+	Backdated       int64
+	KnowsTimestamps bool
 }
 
 // Sum returns the combined lag of the partitions, excluding those marked Unsubscribed.

@@ -183,17 +183,14 @@ func (r *readState) describe(g *group) PartitionLag {
 	l := r.log
 	p := PartitionLag{
 		Partition: l.Partition, Lag: unknown(l.problem), Committed: r.committed, Start: l.start, End: r.end, CommittedAt: r.movedAt,
-		Note: r.note(g), Jump: r.jump,
+		Note: r.note(g), Jump: r.jump, Backdated: max(0, l.skew.likely),
 	}
 	if p.Note == OpenTransaction {
 		p.Transaction = r.stamp.transaction
 	}
 	if r.loss != nil {
-		if p.LostAge = r.loss.age; r.overtaken() && r.loss.suspect.offset == r.committed {
+		if p.LastLoss = r.loss.last; r.overtaken() && r.loss.suspect.offset == r.committed {
 			p.OutOfRangeSince = r.loss.suspect.at
-		}
-		if p.LostAge > 0 && l.hasSkew {
-			p.LostTimestampAge = max(1, p.LostAge+l.skew.latest)
 		}
 	}
 	if r.stamp != nil && r.stamp.offset == r.first {

@@ -17,10 +17,10 @@ const (
 // them, Kafka has no record of the loss.
 type loss struct {
 	messages int64
-	until    mark  // log start offset up to which losses are counted, and when it was last ahead of the group
-	suspect  mark  // committed offset that is below the log start offset, and since when
-	jumped   mark  // the offset from which the group jumped, and when
-	age      int64 // see PartitionLag.LostAge
+	until    mark // log start offset up to which losses are counted, and when it was last ahead of the group
+	suspect  mark // committed offset that is below the log start offset, and since when
+	jumped   mark // the offset from which the group jumped, and when
+	last     Loss
 }
 
 func (l *loss) count() int64 {
@@ -33,12 +33,26 @@ func (l *loss) count() int64 {
 // add counts the offsets of a log from the given one to its start as lost, skipping any that are already counted.
 func (l *loss) add(in *log, from, now int64) {
 	if from = max(from, l.until.offset); from < in.start {
-		l.messages, l.age = l.messages+in.start-from, 0
-		if written := in.ends.when(from); written.earliest > 0 { // the start offset never exceeds the last end offset
-			l.age = now - written.earliest
+		if now-l.last.Until > LossQuietPeriod {
+			l.last = Loss{Earlier: l.messages, Since: now}
 		}
+		l.messages += in.start - from
+		l.last.DeletedAt, l.last.Age = now, 0
+		if written := in.ends.when(in.start - 1); written.earliest > 0 { // the start offset never exceeds the last end offset
+			l.last.Age = now - written.earliest
+		}
+		l.noteTimestamps(in, now)
 	}
-	l.until = mark{now, in.start}
+	if l.until = (mark{now, in.start}); l.messages > 0 {
+		l.last.Until = now
+	}
+}
+
+// noteTimestamps keeps the log's clock skew with the loss, because much earlier or later timestamps say nothing about the lost messages.
+func (l *loss) noteTimestamps(in *log, now int64) {
+	if in.hasSkew && now-in.checkedAt <= 2*checkInterval {
+		l.last.Backdated, l.last.KnowsTimestamps = in.skew.latest, true
+	}
 }
 
 // overtaken reports whether the log start offset has passed the next offset that the group will consume. A gap of a
@@ -53,6 +67,9 @@ func (r *readState) watchStart(now int64) {
 		return
 	}
 	r.loss = cmp.Or(r.loss, new(loss))
+	if l := r.loss; l.messages > 0 && !l.last.KnowsTimestamps && now-l.last.DeletedAt <= LossQuietPeriod {
+		l.noteTimestamps(r.log, now) // the skew is measured only once a group is behind
+	}
 	switch l := r.loss; {
 	case now-l.jumped.at <= 2*lossGrace && l.jumped.offset < start:
 		l.add(r.log, l.jumped.offset, now)
@@ -122,6 +139,9 @@ func (g *group) takeVanished(l *log) *loss {
 		return nil
 	}
 	found := g.vanished[i].loss
+	if found.last.DeletedAt >= found.jumped.at { // the loss could not be reported while the partition had no offset
+		found.last.Until = g.at
+	}
 	g.vanished = slices.Delete(g.vanished, i, i+1)
 	return found
 }

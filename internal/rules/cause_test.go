@@ -361,7 +361,7 @@ func defaultRetention(value string) string {
 
 func loseYoungMessages(d *diagnosis) {
 	p := &d.lag.Partitions[0]
-	p.Lost, p.LostAge, p.LostTimestampAge, d.lag.Lost = 9, minute, minute, 9
+	p.Lost, p.LastLoss, d.lag.Lost = 9, lag.Loss{Since: now - 9*minute, DeletedAt: now - 9*minute, Until: now, Age: 2 * minute, KnowsTimestamps: true}, 9
 }
 
 func haltAtBatch(next lag.Batch) func(*diagnosis) {
@@ -467,7 +467,7 @@ func (d *diagnosis) resize(ago int64, members int) {
 
 func TestCauses(t *testing.T) {
 	var golden strings.Builder
-	for _, all := range []map[string]causeCase{accessCases, quotaCases, placeCases, recordCases, capacityCases, frameworkCases, loggedCases, triggerCases, reportedCases, fetchPathCases, listenerCases} {
+	for _, all := range []map[string]causeCase{accessCases, quotaCases, placeCases, recordCases, capacityCases, frameworkCases, loggedCases, triggerCases, reportedCases, fetchPathCases, listenerCases, retentionCases} {
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			t.Run(name, func(t *testing.T) {
 				f := all[name].check(t)

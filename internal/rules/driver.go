@@ -120,6 +120,9 @@ func (d *diagnosis) add(f Finding, text findingText) {
 	if f.Severity == Warning && !f.Persists && !f.IsRoutine && slices.Contains(d.rule.Explains, anyStall) {
 		d.inheritStall(&f)
 	}
+	if f.Severity == Critical && d.isPastLoss(&f) {
+		f.Severity = Warning
+	}
 	if d.settings.Ignore {
 		f.Severity, f.Ignored = Info, f.Severity == Critical
 	}

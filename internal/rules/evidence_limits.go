@@ -192,6 +192,9 @@ func (q *inquiry) wasQuotaRaised(p period) bool {
 }
 
 var limitLowered = &question{metadataLog, func(q *inquiry) fact {
+	if f := q.ask(retentionLowered); f.is == isTrue {
+		return f
+	}
 	// A setting that affects only new connections may be as old as the last join.
 	since := min(q.onset.from, max(q.now-dormantChange, q.lastJoin()))
 	result := refuted("No setting of the group, its topics or the brokers has changed")
@@ -203,20 +206,14 @@ var limitLowered = &question{metadataLog, func(q *inquiry) fact {
 		if !isOurs {
 			continue
 		}
-		isInitial := slices.ContainsFunc(q.changesBetween(c.at, c.at, delta.TopicCreated), func(t change) bool { return t.Topic == c.Topic })
 		switch host := q.blockedHost(c); {
-		case isInitial || host == "" && (c.Name == hostOverrides || c.at < q.createdAt() && !limitsConnections(c.Name)):
+		case q.isInitial(c) || host == "" && (c.Name == hostOverrides || c.at < q.createdAt() && !limitsConnections(c.Name)):
 		case host != "" && q.symptom == cannotJoin:
 			return event("max.connections.per.ip.overrides allows no connection from its host "+humanize.Name(host),
 				"The setting changed "+ago(c.at)+", and no member has joined since.").forNow().noting("It affects only new connections.").
 				fixedBy("If that was unintended, restore the setting.").with(q.restoreConfig(c)).sharedAs(c.Name + "/" + host)
 		case q.onset.has(c.at) && q.isTighter(c):
-			fix := "If that was unintended, restore the setting."
-			if q.symptom == skipping {
-				fix += " Recover the missed messages from their source."
-			}
-			return event(humanize.Escape(c.Summary()), "That was "+ago(c.at)+".").fixedBy(fix).with(q.restoreConfig(c)).
-				sharedAs(c.Resource + "/" + c.Name)
+			return q.blameSetting(c)
 		case result.isHint:
 		case host != "" || isOfBroker && q.onset.has(c.at) && limitsConnections(c.Name) && q.ask(mayBeDisconnected).is == isTrue:
 			result = hinted("New connections may be refused, because " + humanize.Escape(c.Summary()) + " " + ago(c.at) + ".")
@@ -226,6 +223,21 @@ var limitLowered = &question{metadataLog, func(q *inquiry) fact {
 	}
 	return result
 }}
+
+// isInitial reports whether a config change was part of its topic's creation.
+func (q *inquiry) isInitial(c change) bool {
+	return slices.ContainsFunc(q.changesBetween(c.at, c.at, delta.TopicCreated), func(t change) bool { return t.Topic == c.Topic })
+}
+
+// blameSetting returns the event for a config change that has caused the finding.
+func (q *inquiry) blameSetting(c change) fact {
+	fix := "If that was unintended, restore the setting."
+	if q.symptom == skipping {
+		fix += " " + recoverMessages
+	}
+	return event(humanize.Escape(c.Summary()), "That was "+ago(c.at)+".").fixedBy(fix).with(q.restoreConfig(c)).
+		sharedAs(c.Resource + "/" + c.Name)
+}
 
 // isTighter reports whether a change lowered the effective value of a limit that can cause the finding.
 func (q *inquiry) isTighter(c change) bool {
@@ -244,12 +256,7 @@ func (q *inquiry) isTighter(c change) bool {
 	case q.symptom == stalled:
 		return c.Name == "share.isolation.level" && strings.Contains(c.New, "read_committed") && q.ask(mayAwaitTransaction).is != isFalse
 	}
-	return q.ask(wasDeleted).is == isTrue && slices.ContainsFunc(q.affected, func(p partition) bool {
-		old, now := before.Retention(p.Topic, p.leader), after.Retention(p.Topic, p.leader)
-		// As unsigned numbers, the -1 of an unlimited retention is the highest value. LostAge is an upper bound, or 0.
-		isShorter := uint64(now.Ms) < uint64(old.Ms) && (p.LostAge == 0 || now.Ms <= p.LostAge && uint64(p.LostAge) < uint64(old.Ms))
-		return isShorter || uint64(now.Bytes) < uint64(old.Bytes)
-	})
+	return false
 }
 
 const hostOverrides = "max.connections.per.ip.overrides"

@@ -142,8 +142,8 @@ func (q *inquiry) date() {
 	switch {
 	case q.symptom == slow:
 		q.compareRates()
-	case q.symptom == skipping && q.finding.Since == 0: // the tracker reports a loss for as long as the offset is out of range
-		q.onset = period{q.now - forecastHorizon, q.now}
+	case q.symptom == skipping && q.finding.Since == 0:
+		q.onset = q.deletionPeriod()
 	case q.isStall():
 		q.onset.from = never
 		for _, p := range q.affected {

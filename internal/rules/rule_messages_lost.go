@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/lag"
 )
@@ -11,20 +12,51 @@ var _ = define(rule{
 	Needs: Lag,
 	Check: (*diagnosis).checkMessagesLost,
 	Manual: manual{
-		Meaning:     "Kafka deleted messages before the group committed past them.",
-		Evidence:    "The log start offset passed the committed offset.",
+		Meaning: "Kafka deleted messages before the group committed past them.",
+		Evidence: "The log start offset passed the committed offset. The finding becomes a warning 10 min after the group " +
+			"has resumed, and informational after an hour.",
 		Confirm:     "`kafka-get-offsets.sh --time earliest` returns a higher offset than the group's current offset.",
-		Fix:         "Recover the messages from their source. If retention deleted them, increase it to stop further loss.",
+		Fix:         "Recover the messages from their source. How to stop further loss depends on the [cause](root-causes.md).",
 		FalseAlarms: "A consumer may have processed the messages without committing them.",
 	},
 })
 
 func (d *diagnosis) checkMessagesLost() {
-	if lost := d.partitionsWhere(func(p *lag.PartitionLag) bool { return p.Lost > 0 }); lost != nil {
-		messages := measure.AtLeast(d.lag.Lost) // losses that the group has moved past count only if the tracker saw them
-		d.add(Finding{Severity: d.unlessDormant(Critical), Partitions: lost, Messages: messages},
-			describeMessagesLost(d.ID, messages, lost))
+	var latest *lag.Loss
+	for p := range d.lagging {
+		if p.Lost > 0 && (latest == nil || p.LastLoss.Until > latest.Until) {
+			latest = &p.LastLoss
+		}
 	}
+	if latest == nil {
+		return
+	}
+	var lost partitions
+	var count int64
+	for p := range d.lagging {
+		if p.Lost > 0 && p.LastLoss.Until >= latest.Since-lag.LossQuietPeriod {
+			lost.add(p.Topic, p.Number)
+			count += p.Lost - p.LastLoss.Earlier
+		}
+	}
+	// Losses that the group has moved past count only if the tracker saw them.
+	f := Finding{Severity: d.unlessDormant(Critical), Partitions: lost, Messages: measure.AtLeast(count), Until: latest.Until}
+	text := describeMessagesLost(d.ID, f.Messages, lost)
+	if f.Until > 0 && d.now-f.Until > eventWindow {
+		f.Severity, f.Partitions = Info, nil // an answer leads with a finding that has partitions
+		text.Summary += ". That was " + ago(latest.DeletedAt)
+	}
+	d.add(f, text)
+}
+
+// isPastLoss reports whether a finding is about a loss that has stopped. Nothing undoes a loss, so its alert would otherwise fire for
+// as long as the loss is remembered.
+func (d *diagnosis) isPastLoss(f *Finding) bool {
+	until := f.Until
+	if f.event != nil {
+		until = d.tookEffect(f.event)
+	}
+	return incident.IsLoss(f.Kind.Problem()) && until > 0 && d.now-until > lag.LossQuietPeriod
 }
 
 // describeMessagesLost describes messages that retention deleted before the group committed them.

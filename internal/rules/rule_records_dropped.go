@@ -55,7 +55,7 @@ func (d *diagnosis) checkRecordsDropped() {
 		}
 	}
 	if affected != nil {
-		f.Partitions, f.Messages = affected, measure.AtLeast(records)
+		f.Partitions, f.Messages, f.Until = affected, measure.AtLeast(records), last.Dropped.Last
 		deadLetters, _ := d.configs.Log.Get(image.ConfigResource{Type: image.GroupConfig, Name: d.ID}, "errors.deadletterqueue.topic.name")
 		if records > 1 && deadLetters == "" {
 			f.Severity = Critical

@@ -82,6 +82,8 @@ type Alert struct {
 	Since time.Time `json:"since"`
 	// MinDuration is how long the problem must last, if that is longer than notify.for.
 	MinDuration time.Duration `json:"-"`
+	// MaxWait, if not 0, limits notify.for and MinDuration, for a problem that would otherwise end before it is sent.
+	MaxWait time.Duration `json:"-"`
 	// Pending, if not 0, makes the alert due once every Update for that long has had it, unless notify.for is explicit.
 	Pending time.Duration `json:"-"`
 	// Unchecked is the number of conditions that the diagnosis of a Finding could not check. A later diagnosis that

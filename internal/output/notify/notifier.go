@@ -239,6 +239,9 @@ func (n *Notifier) dueAt(a *Alert, c *candidate) time.Time {
 		return c.firstSeen
 	}
 	wait := max(n.o.Config.For, a.MinDuration)
+	if a.MaxWait > 0 {
+		wait = min(wait, a.MaxWait)
+	}
 	due := slices.MaxFunc([]time.Time{c.onset(a).Add(wait), c.firstSeen.Add(min(wait, confirmAfter))}, time.Time.Compare)
 	if !n.o.Config.AllowsPending(a.Pending) || c.pendingSince.IsZero() {
 		return due

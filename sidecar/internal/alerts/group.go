@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/output/notify"
 	"github.com/kraftside/kraftside/internal/rules"
 	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/lag"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -28,6 +29,8 @@ const (
 	pauseLifetime = 10 * minute
 	// handover is how long, in addition to notify.for, a group's new owner may take to start an alert.
 	handover = 2 * time.Minute
+	// longestLossWait limits notify.for for lost messages, whose finding does not stay critical for long after the loss.
+	longestLossWait = lag.LossQuietPeriod * time.Millisecond / 2
 
 	pauseKind = "rebalancePause"
 )
@@ -105,6 +108,9 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 		// notify.for counts from when the condition became a problem.
 		Since: timeOf(s.Since), MinDuration: o.Config.For + time.Duration(s.Grace)*time.Millisecond,
 		Pending: time.Duration(s.Pending) * time.Millisecond,
+	}
+	if incident.IsLoss(s.Problem) {
+		a.MaxWait = longestLossWait
 	}
 	if open != nil {
 		a.Incident, a.Kind = open.ID, cmp.Or(firingKind, open.AlertKind, s.Kind)

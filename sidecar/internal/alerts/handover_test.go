@@ -30,10 +30,11 @@ type pair struct {
 	owner    kafka.NodeID
 	reader   *lagtest.Reader
 
-	mu       sync.Mutex
-	status   int // of the webhook's responses
-	received []string
-	lastText string // the summary and the remedy
+	mu           sync.Mutex
+	status       int // of the webhook's responses
+	received     []string
+	lastText     string // the summary and the remedy
+	lastEvidence string
 }
 
 type testSidecar struct {
@@ -79,13 +80,13 @@ func (p *pair) start(id kafka.NodeID) {
 }
 
 func (p *pair) RoundTrip(r *http.Request) (*http.Response, error) {
-	var m struct{ Status, Kind, CurrentKind, Summary, Remedy string }
+	var m struct{ Status, Kind, CurrentKind, Summary, Evidence, Remedy string }
 	err := json.NewDecoder(r.Body).Decode(&m)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.status == http.StatusOK {
 		p.received = append(p.received, m.Status+" "+m.Kind+" as "+m.CurrentKind)
-		p.lastText = m.Summary + " " + m.Remedy
+		p.lastText, p.lastEvidence = m.Summary+" "+m.Remedy, m.Evidence
 	}
 	return &http.Response{StatusCode: p.status, Body: http.NoBody}, err
 }

@@ -467,7 +467,7 @@ func (d *diagnosis) resize(ago int64, members int) {
 
 func TestCauses(t *testing.T) {
 	var golden strings.Builder
-	for _, all := range []map[string]causeCase{accessCases, quotaCases, placeCases, recordCases, capacityCases, frameworkCases, loggedCases, triggerCases, reportedCases, fetchPathCases, listenerCases, retentionCases} {
+	for _, all := range []map[string]causeCase{accessCases, quotaCases, placeCases, recordCases, capacityCases, frameworkCases, loggedCases, triggerCases, reportedCases, fetchPathCases, listenerCases, retentionCases, doubtCases} {
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			t.Run(name, func(t *testing.T) {
 				f := all[name].check(t)

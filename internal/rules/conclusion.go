@@ -25,11 +25,12 @@ func (q *inquiry) conclude() {
 	}
 	lead, named := leader(all), suspects(all, f.Place)
 	if len(named) > 1 && named[1].fit > neutral && q.compared().isLooping() { // the attempts have shown which causes fit
-		named = slices.DeleteFunc(named, func(j judgment) bool { return j.fit == neutral })
+		named = slices.DeleteFunc(named, func(j judgment) bool { return j.fit == neutral && !j.hasLed })
 	}
 	if lead != nil {
 		f.ClientEvent, f.isAfterRepair = lead.clientEvent, lead.isAfterRepair
 	}
+	f.yieldsTo = betterCauses(all)
 	q.noteBrokers(all)
 	f.Comparison = q.describeComparison()
 	if f.rule.NamesCause && (lead == nil || lead.Place != inCluster) {
@@ -70,6 +71,9 @@ func (q *inquiry) conclude() {
 		}
 		if !slices.ContainsFunc(f.why, func(p shortanswer.Part) bool { return p.Role == shortanswer.Why }) || q.compared().isLooping() {
 			q.addComparison(&f.why)
+		}
+		if first := &named[0]; first.hasLed {
+			f.why.AddMomentary(shortanswer.Why, shortanswer.BestGuess, "Earlier evidence in this incident supported "+first.Title+".")
 		}
 		f.next, f.command = q.firstStep(named)
 		f.Text.Remedy = joinSentences(q.nextStep(named), f.Text.Remedy)

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -60,8 +61,16 @@ func (q *inquiry) hosts() []string {
 	return []string{""}
 }
 
-// principals returns the principals that the ACLs tie to the group: those that were allowed to read it before the onset.
+// principals returns the principals that are tied to the group: the only one that the listeners allow, or else its owners.
 func (q *inquiry) principals() []string {
+	if q.isPlaintextOnly() {
+		return []string{anonymous}
+	}
+	return q.groupOwners()
+}
+
+// groupOwners returns the principals that ACLs allowed to read the group before the onset.
+func (q *inquiry) groupOwners() []string {
 	for _, at := range []int64{q.onset.from, q.now} {
 		if tied := q.surroundings.settingsAt(at).acls().Owners(q.ID); tied != nil {
 			return tied
@@ -80,25 +89,29 @@ func (q *inquiry) mayUse(principal string) bool {
 }
 
 func (q *inquiry) admits(principal string) bool {
+	if q.isPlaintextOnly() {
+		return principal == anonymous || principal == aclset.Everyone
+	}
 	acls := q.surroundings.settingsAt(q.onset.from).acls()
 	readers := append(acls.Readers(aclset.Group, q.ID), q.principals()...)
 	isOpen := len(readers) == 0 || slices.Contains(readers, aclset.Everyone)
-	isOfOthers := acls.OwnsGroups(principal) || q.surroundings.settingsAt(q.now).acls().OwnsGroups(principal)
-	isPossible := principal == anonymous || principal == aclset.Everyone || principal == "" || q.authenticates()
-	return slices.Contains(readers, principal) || isOpen && isPossible && !isOfOthers
+	ownsGroups := acls.OwnsGroups(principal) || q.surroundings.settingsAt(q.now).acls().OwnsGroups(principal)
+	isShared := principal == anonymous || principal == aclset.Everyone // one application's use of it says nothing about another's
+	return slices.Contains(readers, principal) || isOpen && (isShared || !ownsGroups)
 }
 
-// anonymous is the principal of every client of a PLAINTEXT listener.
+// anonymous is the principal of every client that does not authenticate.
 const anonymous = "User:ANONYMOUS"
 
-// authenticates reports whether any broker has a listener other than PLAINTEXT.
-func (q *inquiry) authenticates() bool {
+// isPlaintextOnly reports whether all listeners of all brokers are known to be PLAINTEXT. Polled metadata has no security protocols.
+func (q *inquiry) isPlaintextOnly() (isKnown bool) {
 	for b := range q.surroundings.image.Cluster().Brokers() {
 		if slices.ContainsFunc(b.EndPoints, func(e image.EndPoint) bool { return e.SecurityProtocol != 0 }) {
-			return true
+			return false
 		}
+		isKnown = isKnown || len(b.EndPoints) > 0
 	}
-	return false
+	return isKnown && !q.polledMetadata
 }
 
 var accessLost = &question{metadataLog, func(q *inquiry) fact {
@@ -195,7 +208,7 @@ func describeLoss(p permission, c change, principal, clients string) (clause, fi
 	switch {
 	case c.Kind == delta.AclDeleted:
 		return "the ACL that allowed " + humanize.Name(c.Acl.Principal) + " " + p.String() + " was deleted", undo("restore"), kafkacmd.AddACL(flags)
-	case c.Acl.PermissionType == aclset.Deny && (principal != "" || c.Acl.Principal == aclset.Everyone):
+	case c.Acl.PermissionType == aclset.Deny && (c.Acl.Principal == principal || c.Acl.Principal == aclset.Everyone):
 		return "a new ACL denies " + humanize.Name(c.Acl.Principal) + " " + p.String(), undo("remove"), kafkacmd.RemoveACL(flags)
 	}
 	return aclset.ResourceName(p.kind) + " " + humanize.Name(p.name) + " got its first ACL, which ends the access that " +
@@ -226,7 +239,7 @@ var denialLogged = &question{brokerLog, func(q *inquiry) fact {
 var newGroupDenied = &question{brokerLog, func(q *inquiry) fact {
 	for _, e := range q.surroundings.brokerLog.DeniedGroups(q.onset.from, q.onset.until+deploymentGap) {
 		switch {
-		case !slices.Contains(q.principals(), e.Principal) || q.surroundings.hasGroup(e.Group):
+		case !slices.Contains(q.groupOwners(), e.Principal) || q.surroundings.hasGroup(e.Group):
 		case !q.surroundings.seesGroup(e.Group):
 			return hinted("The group's principal was denied group " + humanize.Name(e.Group) + ", which may be new.").noting(quote(e))
 		default:
@@ -236,10 +249,10 @@ var newGroupDenied = &question{brokerLog, func(q *inquiry) fact {
 	return fact{}
 }}
 
-// lastCredentialChange returns the latest change of a credential that the members may use. A member that joined later has
-// authenticated with the credential as it is now.
+// lastCredentialChange returns the latest change of a credential that the members may use. A change before the problem is harmless if a
+// member has joined since, because that member has authenticated with the credential as it is now.
 func (q *inquiry) lastCredentialChange() (last change, searched period) {
-	searched = period{max(q.now-dormantChange, q.lastJoin()), q.now}
+	searched = period{max(q.now-dormantChange, min(q.lastJoin(), cmp.Or(q.onset.from, q.now))), q.now}
 	for _, c := range q.changesBetween(searched.from, q.now, delta.CredentialChanged) {
 		if c.Old != "" && q.mayUse("User:"+c.Resource) {
 			return c, searched
@@ -261,6 +274,10 @@ var credentialChanged = &question{metadataLog, func(q *inquiry) fact {
 	if c.Change == nil {
 		return fact{is: isFalse, covers: searched, text: "No SCRAM credential that the members may use has changed"}
 	}
+	if c.at < q.lastJoin() {
+		return doubted(ago(c.at) + ", " + describeCredential(c) + ".").
+			noting("A member has joined since, but it may have used an open connection, or be the only one with the new password.")
+	}
 	// Operators rewrite an unchanged password with a new salt, which looks the same as a new password.
 	f := observed(ago(c.at) + ", " + describeCredential(c) + ".").noting("Open connections keep working.")
 	f.isHint = q.onset.has(c.at) || c.New == ""
@@ -269,27 +286,61 @@ var credentialChanged = &question{metadataLog, func(q *inquiry) fact {
 
 var credentialInvalid = &question{metadataLog, func(q *inquiry) fact {
 	c, _ := q.lastCredentialChange()
-	if c.Change == nil || q.symptom != cannotJoin || !slices.Equal(q.principals(), []string{"User:" + c.Resource}) {
+	if c.Change == nil || c.at < q.lastJoin() {
 		return fact{}
 	}
 	_, hasSHA256 := q.surroundings.image.Scram().Get(1, c.Resource)
 	_, hasSHA512 := q.surroundings.image.Scram().Get(2, c.Resource)
-	evidence := "That was " + ago(c.at) + ", and no member has joined since."
-	if failure := q.ask(authenticationFailureLogged); !hasSHA256 && !hasSHA512 || failure.is == isTrue {
-		return event(describeCredential(c), evidence).forNow().noting("An ACL allows that user to read the group.").noting(failure.text).
-			sharedAs(c.Resource)
+	f := event(describeCredential(c), "That was "+ago(c.at)+", and no member has joined since.").forNow().sharedAs(c.Resource)
+	isOnlyUser := slices.Equal(q.principals(), []string{"User:" + c.Resource})
+	if isOnlyUser {
+		f = f.noting("An ACL allows that user to read the group.")
 	}
-	return fact{}
+	failures := slices.DeleteFunc(q.authenticationFailures(), func(e brokerlog.Event) bool { return e.At < c.at })
+	if len(failures) > 0 {
+		f = f.noting(quote(failures[0]))
+	}
+	hasOwnFailures := slices.ContainsFunc(failures, q.isFromOwnHost)
+	if isInvalid := hasOwnFailures || !hasSHA256 && !hasSHA512; isInvalid && isOnlyUser && q.symptom == cannotJoin {
+		return f
+	}
+	f.text = q.ask(credentialChanged).text
+	switch {
+	case len(failures) == 0:
+		return fact{}
+	case !isOnlyUser:
+		return f.onCondition("the members authenticate as " + humanize.Name(c.Resource))
+	}
+	return f.onCondition("the failed authentications from " + humanize.Name(failures[0].Host) + " are this group's")
 }}
 
+// authenticationFailures returns the failures that the brokers have logged for the members' addresses since the problem began, newest first.
+func (q *inquiry) authenticationFailures() []brokerlog.Event {
+	all := slices.DeleteFunc(slices.Clone(q.surroundings.brokerLog.OfHosts(q.hosts()...)), func(e brokerlog.Event) bool {
+		return e.Since < q.onset.from || e.At <= q.lastJoin()
+	})
+	slices.Reverse(all)
+	return all
+}
+
+// isFromOwnHost reports whether no other group has the address of a failed authentication. The line names nothing else, and clients behind
+// NAT share an address.
+func (q *inquiry) isFromOwnHost(e brokerlog.Event) bool {
+	return len(q.others(q.surroundings.neighbors().hosts[e.Host])) == 0
+}
+
 var authenticationFailureLogged = &question{brokerLog, func(q *inquiry) fact {
-	for _, e := range slices.Backward(q.surroundings.brokerLog.OfHosts(q.hosts()...)) {
-		// The line names only an address, which proves nothing if other clients have it too.
-		if e.Since >= q.onset.from && e.At > q.lastJoin() && len(q.others(q.surroundings.neighbors().hosts[e.Host])) == 0 {
-			return event("the brokers cannot authenticate connections from its host "+humanize.Name(e.Host), quote(e))
-		}
+	all := q.authenticationFailures()
+	if i := slices.IndexFunc(all, q.isFromOwnHost); i >= 0 {
+		return event("the brokers cannot authenticate connections from its host "+humanize.Name(all[i].Host), quote(all[i]))
 	}
-	return fact{}
+	if len(all) == 0 {
+		return fact{}
+	}
+	return fact{
+		isPlausible: true, detail: quote(all[0]),
+		text: "The brokers cannot authenticate some connections from " + humanize.Name(all[0].Host) + ", which other groups use too.",
+	}
 }}
 
 var refusalLogged = &question{brokerLog, func(q *inquiry) fact {

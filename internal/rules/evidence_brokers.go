@@ -107,7 +107,8 @@ var unreadByOthers = &question{currentState, func(q *inquiry) fact {
 	if other := q.ask(bypassesLeaders); other.is == isTrue {
 		return other
 	}
-	if every(q.affected, q.othersReadPast) && q.ask(isUnreadable).is != isTrue {
+	// The other groups may not verify checksums, so they prove nothing against a batch that is known or reported to be corrupt.
+	if every(q.affected, q.othersReadPast) && q.ask(isUnreadable).is != isTrue && q.ask(corruptionReported).clause == "" {
 		if !every(q.affected, q.knowsTopicConfig) {
 			return observed("It is not known whether the topic uses tiered storage.")
 		}

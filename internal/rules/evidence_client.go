@@ -95,8 +95,9 @@ func (q *inquiry) doubtAbout(e clientEvent) string {
 // reported returns the fact that the client has reported a cause. It is only a hint while there is a doubt about the event.
 func (q *inquiry) reported(e clientEvent, clause string) fact {
 	f := event(clause, "")
-	if f.clientEvent, f.condition = e.number, q.doubtAbout(e); f.condition != "" {
-		f.is, f.isHint = isUnknown, true
+	f.clientEvent = e.number
+	if doubt := q.doubtAbout(e); doubt != "" {
+		return f.onCondition(doubt)
 	}
 	return f
 }

@@ -34,26 +34,32 @@ type writeStall struct {
 	isLogged bool
 }
 
-func (q *inquiry) offsetsPartition() string {
-	return humanize.Partition(kafka.OffsetsTopic, q.Partition)
+func (d *diagnosis) offsetsPartition() string {
+	return humanize.Partition(kafka.OffsetsTopic, d.Partition)
 }
 
-// writeStalls returns the stalls that overlap the problem. An uncertain one counts only while it is recent.
-func (q *inquiry) writeStalls() (all []writeStall) {
-	for _, s := range slices.Backward(q.replication.Stalls) {
+// replicationStalls returns the stalls that the records show, newest first.
+func (d *diagnosis) replicationStalls() (all []writeStall) {
+	for _, s := range slices.Backward(d.replication.Stalls) {
 		stall := writeStall{
 			period: period{s.From, s.Until},
-			text:   "Records of " + q.offsetsPartition() + " became visible " + humanize.Seconds(s.Until-s.From) + " late.",
+			text:   "Records of " + d.offsetsPartition() + " became visible " + humanize.Seconds(s.Until-s.From) + " late.",
 		}
 		if s.Follower != kafka.NoNode {
 			stall = writeStall{
 				period: period{s.Until - replicaLagLimit, s.Until}, isCertain: true,
-				text:   fmt.Sprintf("Broker %d fell out of the ISR of %s %s.", s.Follower, q.offsetsPartition(), ago(s.Until)),
+				text:   fmt.Sprintf("Broker %d fell out of the ISR of %s %s.", s.Follower, d.offsetsPartition(), ago(s.Until)),
 				detail: "Until then, writes waited for it.",
 			}
 		}
 		all = append(all, stall)
 	}
+	return all
+}
+
+// writeStalls returns the stalls that overlap the problem. An uncertain one counts only while it is recent.
+func (q *inquiry) writeStalls() []writeStall {
+	all := q.replicationStalls()
 	for _, e := range q.linesSinceOnset(brokerlog.WriteFailed, q.offsetsPartition()) {
 		isOfPartition := e.Topic != "" // a group's own write fails for many reasons
 		all = append(all, writeStall{period: period{e.Since - minGrace, e.At}, text: quote(e), isCertain: isOfPartition, isLogged: true})
@@ -74,29 +80,53 @@ func (q *inquiry) moments() []int64 {
 	return []int64{q.onset.until - minGrace, q.now}
 }
 
+// wasDuring reports whether one of some stalls accounts for a symptom at the given time. Heartbeats wait behind commits, so the effects
+// last for a session timeout, and then for the rebalance.
+func (d *diagnosis) wasDuring(stalls []writeStall, at int64) bool {
+	return slices.ContainsFunc(stalls, func(s writeStall) bool {
+		return s.isCertain && period{s.from, s.until + cmp.Or(d.longestSession(), brokerconfig.DefaultSessionTimeout) + minGrace}.has(at)
+	})
+}
+
+// hasRecoveredFrom reports whether the coordinator's stalls are over: the ISR of the group's offsets is complete, and a follower that
+// still lagged would have left it again by now.
+func (d *diagnosis) hasRecoveredFrom(stalls []writeStall) bool {
+	for _, p := range (partitions{kafka.OffsetsTopic: {d.Partition}}).in(d.topics) {
+		if len(p.Isr) < len(p.Replicas) {
+			return false
+		}
+	}
+	return every(stalls, func(s writeStall) bool { return d.now-s.until > 2*replicaLagLimit })
+}
+
+// blameWrites returns the event for stalls of which at least one is certain.
+func (q *inquiry) blameWrites(stalls []writeStall) fact {
+	last := stalls[slices.IndexFunc(stalls, func(s writeStall) bool { return s.isCertain })]
+	coordinator := fmt.Sprintf("its coordinator, broker %d,", q.Coordinator)
+	if last.isLogged {
+		coordinator = "its current or former coordinator"
+	}
+	f := event(coordinator+" cannot replicate "+q.offsetsPartition()+" in time", last.text).noting(last.detail).
+		fixedBy("Check the disk, CPU and network of the partition's replicas. Do not tune or restart the applications.").
+		sharedAs(fmt.Sprint(q.Coordinator))
+	if f.isAfterRepair = q.hasRecoveredFrom(stalls); f.isAfterRepair {
+		f.clause = "the replication of " + q.offsetsPartition() + " was slow at the time, although it has recovered"
+		f.fix = "The applications need no change. Find out what slowed the partition's replicas, so that it does not recur."
+	}
+	return f
+}
+
 var coordinatorFails = &question{metadataLog, func(q *inquiry) fact {
 	if f := q.ask(loadFailureLogged); f.is == isTrue {
 		return f
 	}
 	stalls, moments := q.writeStalls(), q.moments()
-	// Heartbeats wait behind commits, so the effects last for a session timeout, and then for the rebalance.
-	explained := slices.DeleteFunc(slices.Clone(moments), func(at int64) bool {
-		return !slices.ContainsFunc(stalls, func(s writeStall) bool {
-			return s.isCertain && period{s.from, s.until + cmp.Or(q.longestSession(), brokerconfig.DefaultSessionTimeout) + minGrace}.has(at)
-		})
-	})
+	explained := slices.DeleteFunc(slices.Clone(moments), func(at int64) bool { return !q.wasDuring(stalls, at) })
+	hasOutlasted := q.hasRecoveredFrom(stalls) && !q.wasDuring(stalls, slices.Max(moments))
 	// A coordinator that stores some of the group's commits does not hold up the others, and it resets no offsets.
 	isInScope := (q.symptom != stalled || len(q.healthy) == 0) && (q.symptom != repeating || q.ask(movedWhileStopped).is != isTrue)
-	if 2*len(explained) > len(moments) && isInScope {
-		certain := slices.DeleteFunc(slices.Clone(stalls), func(s writeStall) bool { return !s.isCertain })
-		coordinator := fmt.Sprintf("its coordinator, broker %d,", q.Coordinator)
-		if certain[0].isLogged {
-			coordinator = "its current or former coordinator"
-		}
-		return event(coordinator+" cannot replicate "+q.offsetsPartition()+" in time", certain[0].text).
-			noting(certain[0].detail).
-			fixedBy("Check the disk, CPU and network of the partition's replicas. Do not tune or restart the applications.").
-			sharedAs(fmt.Sprint(q.Coordinator))
+	if 2*len(explained) > len(moments) && isInScope && !hasOutlasted {
+		return q.blameWrites(stalls)
 	}
 	shared, own := q.stopsWithNeighbors(), q.surroundings.neighbors().coordinators[q.Coordinator]
 	// The coordinator stores a departure even if no client can reach it, but then its other groups stop too.
@@ -104,6 +134,8 @@ var coordinatorFails = &question{metadataLog, func(q *inquiry) fact {
 	switch {
 	case shared.is == isTrue:
 		return shared
+	case hasOutlasted && len(explained) > 0 && !shared.isHint && !q.mayBeUnloaded():
+		return doubted(stalls[0].text).noting("The problem has continued since the replicas recovered.")
 	case len(explained) > 0 || slices.ContainsFunc(stalls, func(s writeStall) bool { return !s.isCertain }):
 		return hinted(stalls[0].text).noting(stalls[0].detail)
 	case q.mayBeUnloaded():

@@ -31,6 +31,11 @@ func isNewCodec(next, previous *lag.Batch) bool {
 	return next.Codec != previous.Codec && next.Codec != "none"
 }
 
+// mayHaveLostCodec reports whether a partition's next batch is compressed, and its owner may never have decompressed a batch.
+func (q *inquiry) mayHaveLostCodec(p partition) bool {
+	return hasBatches(p) && p.Batches.Next.Codec != "none" && (q.lastJoin() > p.CommittedAt || q.isOnsetRough)
+}
+
 var atCodecChange = &question{currentState, func(q *inquiry) fact {
 	switch found := q.atBatch(isNewCodec); {
 	case len(found) == 0 && q.ask(missingCodecReported).clause != "": // a new version of the application may have lost a codec
@@ -40,6 +45,8 @@ var atCodecChange = &question{currentState, func(q *inquiry) fact {
 		f := observed(fmt.Sprintf("The codec changes from %s to %s in %s.", humanize.Name(b.Previous.Codec), humanize.Name(b.Next.Codec), positionOf(found[0])))
 		f.isHint = q.symptom == stalled
 		return f
+	case slices.ContainsFunc(q.affected, q.mayHaveLostCodec):
+		return doubted("The codec is unchanged at the stalled offsets, but the members that decompressed it may have been replaced.")
 	case every(q.affected, hasBatches):
 		return refuted("The batch at each stalled offset has the same codec as the batch before it, or none")
 	}

@@ -75,8 +75,9 @@ type fact struct {
 	isAfterRepair bool
 	// check replaces the check of a hypothesis that the fact hints at, and title its title.
 	check, title string
-	// isPlausible is set if a comparison fits the hypothesis, although it fits another one better.
-	isPlausible bool
+	// isPlausible is set if the evidence fits the hypothesis, although it may fit another one better. isDoubtful is set if the evidence
+	// speaks against the hypothesis, without excluding it.
+	isPlausible, isDoubtful bool
 
 	// clientEvent is the number of the event in the application's log that the fact rests on, or 0. If the fact is only a hint,
 	// condition is the clause under which it would be true.
@@ -96,6 +97,7 @@ func observed(text string) fact { return fact{is: isTrue, text: text} }
 func refuted(text string) fact  { return fact{is: isFalse, text: text} }
 func unknown(text string) fact  { return fact{text: text} }
 func hinted(text string) fact   { return fact{text: text, isHint: true} }
+func doubted(text string) fact  { return fact{text: text, isDoubtful: true} }
 
 // observedIf returns a true fact if a condition holds, and otherwise an unknown fact.
 func observedIf(condition bool, text string) fact {
@@ -122,6 +124,12 @@ func (q *inquiry) trigger(at int64, clause string) fact {
 		return unknown("Shortly before the group was created, " + clause + ".")
 	}
 	return fact{isHint: true, clause: clause, text: "The problem began when " + clause + "."}
+}
+
+// onCondition turns an event into a hint that is true under a condition, which is a clause that can follow "If".
+func (f fact) onCondition(condition string) fact {
+	f.is, f.isHint, f.condition = isUnknown, true, condition
+	return f
 }
 
 // fits reports whether the result of a comparison is in favor of a hypothesis.

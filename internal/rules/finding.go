@@ -114,6 +114,8 @@ type Finding struct {
 	isConsequence bool
 	// isAfterRepair is set if the leading cause has been removed, but its effect lasts.
 	isAfterRepair bool
+	// yieldsTo is incident.Symptom.YieldsTo.
+	yieldsTo []string
 }
 
 // Outlook returns the sentence, without a final period, that says how much harm can still be prevented, or "".

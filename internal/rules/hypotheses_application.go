@@ -208,7 +208,8 @@ var applicationHypotheses = []hypothesis{{
 	// All partitions stopped when the members were replaced, and the new ones keep failing. Suspected if all owners of the affected
 	// partitions joined an existing group when the problem began.
 	Name: "deployment", Title: "a faulty deployment", Symptoms: symptoms{stalled, slow}, Place: inApplication,
-	Only: beganWithOwners, Compared: releaseFits, Check: "Check what changed in the application's version or settings.",
+	Only: beganWithOwners, Compared: releaseFits, ShowsAs: []string{"crashed", "application"},
+	Check: "Check what changed in the application's version or settings.",
 }, {
 	// Suspected if the committed offset is a transaction marker, or has been compacted away. Needs batch headers.
 	Name: "offsetGap", Title: "a client that cannot get past a transaction marker or compacted offsets", Symptoms: symptoms{stalled},

@@ -26,7 +26,7 @@ var clusterHypotheses = []hypothesis{{
 }, {
 	// The last SCRAM credential of the group's only user was deleted, or it changed and the broker logs failed authentications,
 	// and no member has joined since. A change alone is a suspect, because operators rewrite the same password with a new salt.
-	// Open connections keep working, so it may be days old.
+	// With failures from an address that other groups share, it is the first suspect. Open connections keep working, so it may be days old.
 	Name: "credentialChanged", Title: "a SCRAM credential change", Symptoms: stopping, Place: inCluster,
 	Requires: questions{mayBeDisconnected, credentialChanged}, Event: credentialInvalid, Logs: "authentication errors", Blocks: true,
 	Fix: "Give the application valid credentials, or restore the user's SCRAM credential.",
@@ -100,8 +100,8 @@ var clusterHypotheses = []hypothesis{{
 	Requires: questions{mayMissLeaders}, Scope: onlyOneLeader, Event: othersCutOff, Logs: "connection errors",
 	Reported: connectionFailureReported,
 }, {
-	// The broker logs Failed authentication for a member's host that no other group uses. An expired certificate or token leaves
-	// no record.
+	// The broker logs Failed authentication for a member's host. Suspected if other groups use that address too. An expired
+	// certificate or token leaves no record.
 	Name: "securityFailure", Title: "a TLS or authentication failure", Symptoms: stopping,
 	Requires: questions{mayBeDisconnected}, Event: authenticationFailureLogged, Logs: "SSL or SASL errors",
 	Fix:      "Check the certificates and credentials of the client, and the certificate of the listener.",
@@ -132,7 +132,7 @@ var clusterHypotheses = []hypothesis{{
 	Name: "partitionUnavailable", Title: "an unavailable partition", Symptoms: disrupting, Place: inCluster,
 	Requires: questions{lacksReplicas}, Check: "Check whether the partitions are below min.insync.replicas.",
 }, {
-	// The lost messages, or their timestamps, were older than retention.ms.
+	// The lost messages were older than retention.ms. If only their timestamps were, the event has another fix.
 	Name: "retention", Title: "retention", Symptoms: symptoms{skipping}, Frequency: common,
 	Only: wasDeleted, Event: outlivedRetention, Check: "Compare the topic's retention with the timestamps that its producers set.",
 	Fix: "Increase retention.ms to stop further loss, and recover the messages from their source.",

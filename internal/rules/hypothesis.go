@@ -53,6 +53,8 @@ type hypothesis struct {
 	// Compared is what the comparison of partitions, members and attempts says. It is like Event, but yields to every other
 	// support, because it shows only the shape of a fault. It also overrides Only.
 	Compared *question
+	// ShowsAs names the vaguer causes that the application's log supports when this one is at work. They do not replace it.
+	ShowsAs []string
 	// InPods is set if the consumers' pods can show the cause, whatever the symptom. They are like Event, and also override Only.
 	InPods bool
 	// OnlyStopped is set if the cause says no more than that a process has stopped, so that the pods can say why.
@@ -122,6 +124,8 @@ type judgment struct {
 	// fit says how well an undecided hypothesis matches the evidence: contrary, neutral, inScope, pointedTo or
 	// reportedWithDoubt.
 	fit int
+	// hasLed is set for an undecided hypothesis that is the cause of the group's open incident, if no evidence speaks against it.
+	hasLed bool
 }
 
 const (
@@ -144,7 +148,11 @@ func (q *inquiry) judgeAll() []judgment {
 	}
 	q.memory.judgments = all
 	yieldToTestimony(all)
+	q.recallIncident(all)
 	rank(all, func(a, b judgment) int {
+		if a.hasLed != b.hasLed && max(a.fit, b.fit) < reportedWithDoubt {
+			return map[bool]int{true: -1, false: 1}[a.hasLed]
+		}
 		if a.fit == reportedWithDoubt && b.fit == reportedWithDoubt {
 			return a.depth(false) - b.depth(false)
 		}
@@ -153,9 +161,29 @@ func (q *inquiry) judgeAll() []judgment {
 	return all
 }
 
+// recallIncident marks the cause that the finding has had in its incident, so that the cause stays in the answer when its evidence is no
+// longer observable.
+func (q *inquiry) recallIncident(all []judgment) {
+	for _, i := range q.incidents.Of(q.ID) {
+		if !i.IsOpen() || i.Peak.Kind != string(q.finding.Kind) {
+			continue
+		}
+		for n := range all {
+			if j := &all[n]; j.Name == i.Peak.Cause && j.isUncontradicted() {
+				j.hasLed = true
+			}
+		}
+	}
+}
+
+// isUncontradicted reports whether a hypothesis is undecided, and no evidence speaks against it.
+func (j *judgment) isUncontradicted() bool {
+	return j.verdict == rootcause.CannotTell && j.fit != contrary
+}
+
 // yieldToTestimony withdraws the causes that rest on a comparison if the application's log or its pods show a cause. Those name the
-// fault itself, of which the comparison sees only the effect. But if the failure follows one message, that explains a log of crashes
-// or retries, and the log's error goes with it.
+// fault itself, of which the comparison sees only the effect. But a cause that explains all of the testimony stays, and the log's error
+// goes with it.
 func yieldToTestimony(all []judgment) {
 	var testimony []*judgment
 	for i := range all {
@@ -166,16 +194,20 @@ func yieldToTestimony(all []judgment) {
 	if testimony == nil {
 		return
 	}
-	showsOnlyEffects := every(testimony, func(j *judgment) bool { return j.isOnlyEffect })
 	for i := range all {
 		switch j := &all[i]; {
 		case !j.isByComparison:
-		case showsOnlyEffects && j.Name == "badRecord":
+		case every(testimony, j.explains):
 			j.clientEvent = testimony[0].clientEvent
 		default:
 			*j = judgment{hypothesis: j.hypothesis, fact: fact{title: j.title}, verdict: rootcause.CannotTell, fit: pointedTo}
 		}
 	}
+}
+
+// explains reports whether another cause that the application's log supports is only the way in which this cause shows there.
+func (j *judgment) explains(logged *judgment) bool {
+	return logged.isOnlyEffect && !j.OnlyStopped || logged.pods == nil && slices.Contains(j.ShowsAs, logged.Name)
 }
 
 func (q *inquiry) isCandidate(h *hypothesis) bool {
@@ -288,10 +320,16 @@ func (q *inquiry) judgeHypothesis(h *hypothesis) judgment {
 			continue
 		}
 		switch f := q.ask(asked); {
+		case asked == h.Event && f.condition != "":
+			j.fact, j.fit = f, reportedWithDoubt
 		case f.isHint && j.fit < pointedTo:
 			j.fact, j.fit = f, pointedTo
 		case asked == h.Scope && f.is != isUnknown:
 			j.fact, j.fit = f, map[truth]int{isTrue: inScope, isFalse: contrary}[f.is]
+		case f.isPlausible && j.fit == neutral:
+			j.fact, j.fit = f, inScope
+		case f.isDoubtful && j.fit == neutral:
+			j.fact, j.fit = f, contrary
 		case j.text == "" && f.is != isFalse:
 			j.fact = f
 		}
@@ -307,13 +345,29 @@ func leader(all []judgment) *judgment {
 	return &all[0]
 }
 
+// betterCauses implements incident.Symptom.YieldsTo. Without a leading cause, those are all that remain possible. A cause that is not
+// proven yields to those outside the application that would precede it.
+func betterCauses(all []judgment) (names []string) {
+	lead := leader(all)
+	position := func(j *judgment) int {
+		return slices.IndexFunc(catalog, func(h hypothesis) bool { return h.Name == j.Name })
+	}
+	for i := range all {
+		j := &all[i]
+		if j.isUncontradicted() && (lead == nil || !lead.isProven && !isInApplication[j.Name] && position(j) < position(lead)) {
+			names = append(names, j.Name)
+		}
+	}
+	return names
+}
+
 // maxSuspects is the number of undecided causes that a reader can keep in mind.
 const maxSuspects = 3
 
 // suspects returns the undecided causes that an answer without a supported cause names. A rare cause needs some evidence.
 func suspects(all []judgment, place rootcause.Place) (named []judgment) {
 	for _, j := range all {
-		isPlausible := j.fit > neutral || j.fit == neutral && j.Frequency > rare
+		isPlausible := j.hasLed || j.fit > neutral || j.fit == neutral && j.Frequency > rare
 		isElsewhere := (j.Place == inCluster || j.Place == inTraffic) && (place == inApplication || place == inApplicationOrNetwork)
 		isUndecided := leader(all) == nil && j.verdict == rootcause.CannotTell
 		if isUndecided && isPlausible && !isElsewhere && len(named) < maxSuspects {

@@ -171,7 +171,7 @@ func (d *diagnosis) symptomOf(f *Finding) incident.Symptom {
 			Remedy: f.Text.Remedy, Alternatives: f.Differential.Prose(), Place: string(f.Place), IsAfterRepair: f.isAfterRepair,
 			ExplainedBy: f.ExplainedBy, Parts: lasting, Answer: lasting.Answer(later),
 		},
-		Current: f.Parts,
+		Current: f.Parts, YieldsTo: f.yieldsTo,
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
 		Persists: (f.Persists || f.rule.Overlaps == Cluster) && !d.settings.Ignore, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
 	}

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
@@ -54,9 +55,12 @@ func (d *diagnosis) checkMemberTimeouts() {
 // newest first.
 func (d *diagnosis) departuresByClient() (all []evictions) {
 	index := make(map[departure.Key]int)
+	// The timeouts that a slow coordinator has caused are no reason to expect more once it has recovered.
+	stalls := slices.DeleteFunc(d.replicationStalls(), func(s writeStall) bool { return !s.isCertain })
+	hasRecovered := d.hasRecoveredFrom(stalls)
 	for _, left := range rebalance.Departures(d.rebalances) {
 		// A timeout after a coordinator change is not the client's fault.
-		if d.now-left.At > stormWindow || left.Likely.Has(departure.Failover) {
+		if d.now-left.At > stormWindow || left.Likely.Has(departure.Failover) || hasRecovered && d.wasDuring(stalls, left.At) {
 			continue
 		}
 		client := departure.Client(left.Member)

@@ -28,6 +28,7 @@ func TestClientLogs(t *testing.T) {
 	const path = "testdata/client-logs.txt"
 	board := score.Replay(t, recordings(true), truths(), []string{score.ClientLogMode})
 	assert.Empty(t, strings.Join(board.MisledByLogs(), "\n"))
+	assert.Empty(t, strings.Join(board.VaguerWithLogs(), "\n"))
 	for fault, twin := range toldApart {
 		assert.Contains(t, truths()[fault].Causes, "cause/"+board.CauseWithLogs(fault), fault)
 		assert.NotEqual(t, board.CauseWithLogs(fault), board.CauseWithLogs(twin), "%s and %s", fault, twin)

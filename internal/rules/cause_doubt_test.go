@@ -105,8 +105,8 @@ var doubtCases = map[string]causeCase{
 
 func TestSharedAddressKeepsTheRotatedPasswordFirst(t *testing.T) {
 	f := doubtCases["a password is rotated behind NAT"].check(t)
-	assert.Equal(t, "If the failed authentications from 10.0.0.1 are this group's, a likely cause is that the SCRAM-SHA-256 credential of "+
-		"user app was rewritten.", f.Answer.Why)
+	assert.Equal(t, "Unknown, but possibly a SCRAM credential change. If the failed authentications from 10.0.0.1 are this group's, "+
+		"a likely cause is that the SCRAM-SHA-256 credential of user app was rewritten.", f.Answer.Why)
 }
 
 func TestRecoveredCoordinatorIsNotBlamed(t *testing.T) {

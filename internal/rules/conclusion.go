@@ -95,11 +95,15 @@ func (q *inquiry) addFailedContact() {
 	}
 }
 
-// suggest states a cause that the client has reported, with the condition that keeps it from being supported.
+// suggest states a cause that a log points to, with the condition that keeps it from being supported.
 func (q *inquiry) suggest(j *judgment) {
 	f := q.finding
 	f.ClientEvent, f.why = j.clientEvent, nil
-	f.why.Add(shortanswer.Why, shortanswer.Essential, j.conditional())
+	priority := shortanswer.Essential
+	if j.source != clientLog { // it can be part of a notification, which may have room only for the title
+		f.why, priority = describeSuspects(f.Kind, []judgment{*j}), shortanswer.Evidence
+	}
+	f.why.Add(shortanswer.Why, priority, j.conditional())
 	f.Text.LeadWith(j.conditional())
 	fix := q.fill(cmp.Or(j.fix, j.Fix, j.Check))
 	f.next = "In that case: " + fix

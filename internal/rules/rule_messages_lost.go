@@ -42,7 +42,7 @@ func (d *diagnosis) checkMessagesLost() {
 	// Losses that the group has moved past count only if the tracker saw them.
 	f := Finding{Severity: d.unlessDormant(Critical), Partitions: lost, Messages: measure.AtLeast(count), Until: latest.Until}
 	text := describeMessagesLost(d.ID, f.Messages, lost)
-	if f.Until > 0 && d.now-f.Until > eventWindow {
+	if f.Until > 0 && d.lag.At-f.Until > eventWindow {
 		f.Severity, f.Partitions = Info, nil // an answer leads with a finding that has partitions
 		text.Summary += ". That was " + ago(latest.DeletedAt)
 	}
@@ -52,11 +52,13 @@ func (d *diagnosis) checkMessagesLost() {
 // isPastLoss reports whether a finding is about a loss that has stopped. Nothing undoes a loss, so its alert would otherwise fire for
 // as long as the loss is remembered.
 func (d *diagnosis) isPastLoss(f *Finding) bool {
-	until := f.Until
-	if f.event != nil {
-		until = d.tookEffect(f.event)
+	switch {
+	case !incident.IsLoss(f.Kind.Problem()) || f.Until == 0:
+		return false
+	case f.event != nil:
+		return d.now-d.tookEffect(f.event) > lag.LossQuietPeriod
 	}
-	return incident.IsLoss(f.Kind.Problem()) && until > 0 && d.now-until > lag.LossQuietPeriod
+	return d.lag != nil && d.lag.At-f.Until > lag.LossQuietPeriod // only a measurement shows that no more was lost
 }
 
 // describeMessagesLost describes messages that retention deleted before the group committed them.

@@ -27,7 +27,7 @@ var _ = define(rule{
 
 func (d *diagnosis) checkRetentionRisk() {
 	isNear := func(p *lag.PartitionLag) bool {
-		isLosing := p.Lost > 0 && d.now-cmp.Or(p.LastLoss.Until, d.now) <= lag.LossQuietPeriod // messagesLost reports that
+		isLosing := p.Lost > 0 && d.lag.At-cmp.Or(p.LastLoss.Until, d.lag.At) <= lag.LossQuietPeriod // messagesLost reports that
 		return p.LossIn != lag.None && p.LossIn < forecastHorizon && !isLosing
 	}
 	if d.partitionsWhere(isNear) == nil {

@@ -24,11 +24,12 @@ var wasDeleted = &question{currentState, func(q *inquiry) fact {
 // deletionPeriod returns the period in which a change can have caused the deletion. It reaches far back, because a deletion may be
 // noticed long after it happened.
 func (q *inquiry) deletionPeriod() period {
-	if e := q.finding.event; e != nil {
-		return period{e.First - forecastHorizon, e.Last}
+	lost := where(q.affected, func(p partition) bool { return p.Lost > 0 })
+	if len(lost) == 0 { // only the timing can link a change to a discarded offset
+		return q.onset
 	}
 	noticed := period{from: q.now}
-	for _, p := range q.affected {
+	for _, p := range lost {
 		noticed = period{min(noticed.from, cmp.Or(p.LastLoss.Since, q.now)), max(noticed.until, p.LastLoss.DeletedAt)}
 	}
 	return period{noticed.from - forecastHorizon, cmp.Or(noticed.until, q.now)}
@@ -68,8 +69,10 @@ func (q *inquiry) retentionChanges(p partition, in period) []change {
 
 // lowestRetention returns the lowest limits to which the newest lost message of a partition was subject.
 func (q *inquiry) lowestRetention(p partition) brokerconfig.Retention {
-	lifetime := q.lifetimeOf(p)
-	lowest := q.retentionAt(lifetime.until, p)
+	lifetime, lowest := q.lifetimeOf(p), q.configs.Retention(p.Topic, p.leader)
+	if len(q.retentionChanges(p, period{lifetime.until, q.now})) > 0 {
+		lowest = q.retentionAt(lifetime.until, p)
+	}
 	for _, c := range q.retentionChanges(p, lifetime) {
 		was := q.retentionAt(c.at-1, p)
 		if isBelow(was.Ms, lowest.Ms) {
@@ -110,7 +113,7 @@ var retentionLowered = &question{metadataLog, func(q *inquiry) fact {
 				continue
 			}
 			f := q.blameSetting(c)
-			if old, now := q.retentionAt(c.at-1, p), q.retentionAt(q.now, p); !isBelow(now.Ms, old.Ms) && !isBelow(now.Bytes, old.Bytes) {
+			if old, now := q.retentionAt(c.at-1, p), q.configs.Retention(p.Topic, p.leader); !isBelow(now.Ms, old.Ms) && !isBelow(now.Bytes, old.Bytes) {
 				f.fix, f.command, f.isAfterRepair = "The retention has been restored. "+recoverMessages, kafkacmd.Command{}, true
 			}
 			return f

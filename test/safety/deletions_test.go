@@ -38,6 +38,7 @@ type idleTopic struct {
 func (tr *trial) prepareIdleTopics(count int) {
 	for i := range count {
 		t := topic{fmt.Sprint("idle", i), 1, [][]int32{tr.BrokerIDs()}}
+		tr.create(t)
 		a := tr.start(t)
 		a.producer.stop()
 		tr.idle = append(tr.idle, &idleTopic{plan{topic: t, application: a}, time.Now()})

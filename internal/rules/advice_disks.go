@@ -36,7 +36,6 @@ func (d *diagnosis) adviseOnRetention(topic string) string {
 		policy, isKnown = d.configs.Broker(d.broker(), "log.cleanup.policy")
 	}
 	retention := d.configs.Retention(topic, d.broker())
-	_, hasOwnTime := own("retention.ms")
 	return offer(step{text: "You can also shorten its retention. No group is more than a minute behind in it."},
 		precondition{isKnown, checkSettings},
 		precondition{!retention.Tiered, "Its uploads to tiered storage are disabled (remote.log.copy.disable). Do not lower retention.ms, " +
@@ -44,8 +43,8 @@ func (d *diagnosis) adviseOnRetention(topic string) string {
 		precondition{!retention.Compact, "It is compacted, so do not shorten its retention, which loses keys."},
 		precondition{strings.Contains(policy, "delete"), "Its cleanup.policy keeps all messages."},
 		precondition{!mayHoldState(topic), "Its name suggests that it holds a framework's state, so do not shorten its retention."},
-		precondition{!hasOwnTime || retention.Ms >= 0 || retention.Bytes >= 0,
-			"It is set to keep messages indefinitely, so ask its owners whether the old ones are needed."},
+		precondition{retention.Ms >= 0 || retention.Bytes >= 0,
+			"It has no known retention limit, so ask its owners whether the old ones are needed."},
 		d.isConsumed(topic)).text
 }
 
@@ -101,8 +100,7 @@ func roundUpAge(ms int64) int64 {
 	return (ms + unit - 1) / unit * unit
 }
 
-// adviseOnReplacingDisk follows the advice to repair a failed disk. The controller has moved the leaders off such a disk, so a
-// partition that still has a leader has a complete copy elsewhere.
+// adviseOnReplacingDisk follows the advice to repair a failed disk.
 func (d *diagnosis) adviseOnReplacingDisk() string {
 	const checkFirst = "Keep the disk's data until kraftside topics shows that its partitions have in-sync replicas elsewhere."
 	if d.checker == nil || d.subject.Kind != subject.Broker {
@@ -119,16 +117,12 @@ func (d *diagnosis) adviseOnReplacingDisk() string {
 		precondition{!isVoter, "Keep the disk's data until kafka-metadata-quorum.sh shows that the other controllers are caught up."}).text
 }
 
-// countOnlyCopies returns the number of a broker's partitions that no working replica leads. A broker that is shutting down still leads
-// the partitions that it cannot hand over.
+// countOnlyCopies returns the number of a broker's partitions that are offline, or have no other replica in sync.
 func (d *diagnosis) countOnlyCopies(id kafka.NodeID) (count int) {
-	isDown := d.cluster.isDown(id)
-	if !isDown && d.cluster.Leaderless.Count == 0 {
-		return 0
-	}
+	isOther := func(replica kafka.NodeID) bool { return replica != id }
 	for topic := range d.topics.All() {
 		for _, p := range topic.Partitions() {
-			if p.Leader == kafka.NoNode && slices.Contains(p.Replicas, id) || p.Leader == id && isDown {
+			if slices.Contains(p.Replicas, id) && (p.Leader == kafka.NoNode || !slices.ContainsFunc(p.Isr, isOther)) {
 				count++
 			}
 		}

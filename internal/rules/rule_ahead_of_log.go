@@ -32,8 +32,8 @@ func (d *diagnosis) checkAheadOfLog() {
 	}
 	f, text := Finding{Severity: d.unlessDormant(Warning), Partitions: ahead}, describeAheadOfLog(d.ID, d.lag.Ahead, ahead)
 	c, leader, truncated := d.truncation()
-	text.Remedy = offer(step{text: "Stop the group and reset its offsets in " + somePartitions(truncated) + " to the earliest, or to a time " +
-		"before the log changed. Otherwise auto.offset.reset applies."},
+	text.Remedy = offer(step{text: "Stop the group and reset its offsets in " + somePartitions(truncated) + " to a time just before the log changed, " +
+		"from which it consumes some messages again. Otherwise auto.offset.reset applies."},
 		precondition{truncated != nil, "Find out what committed them. Check kraftside history for the topic, any tool that copies offsets, " +
 			"and the client's commit logic. A consumer that starts now applies auto.offset.reset."}).text
 	if truncated != nil {

@@ -29,7 +29,7 @@ func (d *diagnosis) checkOffsetsRemoved() {
 		case d.surroundings.wasDeleted(e):
 			text = wording.OffsetsGoneWithTopic(d.ID, changeOf(e))
 			text.Summary += ", so auto.offset.reset applies to the re-created topic"
-			text.Remedy = "Check that auto.offset.reset is earliest. Otherwise, the group skips what was written before it started."
+			text.Remedy = "Check its auto.offset.reset. With latest, the group skips what was written to that topic before it started."
 		default:
 			text = describeOffsetsRemoved(d.ID, changeOf(e))
 		}

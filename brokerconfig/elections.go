@@ -8,12 +8,21 @@ import (
 )
 
 // UncleanElection reports whether the controller may elect an out-of-sync replica of a topic. The default is in the controller's static
-// configuration, which is not queried, so it is assumed to equal the given broker's.
-func (c Configs) UncleanElection(topic string, broker kafka.NodeID) (isEnabled, isKnown bool) {
+// configuration, which only a combined node reports. Otherwise the result is a broker's value, and is not certain.
+func (c Configs) UncleanElection(topic string, cluster *image.ClusterImage) (isEnabled, isCertain bool) {
 	const name = "unclean.leader.election.enable"
-	value, isKnown := c.Log.Get(image.ConfigResource{Type: image.TopicConfig, Name: topic}, name)
-	if !isKnown {
-		value, isKnown = c.Broker(broker, name)
+	isTrue := func(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
+	for _, resource := range []image.ConfigResource{{Type: image.TopicConfig, Name: topic}, {Type: image.BrokerConfig}} {
+		if value, isSet := c.Log.Get(resource, name); isSet {
+			return isTrue(value), true
+		}
 	}
-	return strings.EqualFold(strings.TrimSpace(value), "true"), isKnown
+	for controller := range cluster.Controllers() {
+		if _, isCombined := cluster.Broker(controller.ID); isCombined {
+			value, isReported := c.Broker(controller.ID, name)
+			return isTrue(value), isReported
+		}
+	}
+	value, _ := c.Broker(kafka.NoNode, name)
+	return isTrue(value), false
 }

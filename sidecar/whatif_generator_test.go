@@ -34,7 +34,8 @@ func (g *generator) brokers() (ids []int) {
 
 // drawCluster degrades a healthy cluster through the model's own events, so that Kafka could be in the resulting state.
 func (g *generator) drawCluster() {
-	c := &modelCluster{hasELR: g.oneIn(2)}
+	c := &modelCluster{release: pick(g, []string{"3.7", "4.2", "4.3"})}
+	c.hasELR = c.release != "3.7" && !g.oneIn(3)
 	g.cluster = c
 	brokers, combined := 3+g.IntN(4), pick(g, []int{0, 0, 3, 3, 5})
 	for i := range max(brokers, combined) {
@@ -119,7 +120,7 @@ func (g *generator) drawPlan() (changes []whatif.Change) {
 	c := g.cluster
 	if g.oneIn(15) {
 		c.upgrade(g.brokers())
-		return []whatif.Change{{Kind: whatif.Upgrade, From: "4.3"}}
+		return []whatif.Change{{Kind: whatif.Upgrade, From: c.release}}
 	}
 	for range pick(g, []int{1, 1, 1, 2, 2, 3}) {
 		broker := g.brokers()[0]

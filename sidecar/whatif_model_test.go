@@ -11,6 +11,8 @@ type modelCluster struct {
 	brokers []*modelBroker // the ID is the index plus 1
 	topics  []*modelTopic
 	hasELR  bool
+	// release is the Kafka release, such as "4.3".
+	release string
 	// violations lists the invariants that the steps have broken.
 	violations []string
 }
@@ -113,8 +115,9 @@ func (c *modelCluster) require(invariant string, holds bool) {
 // control completes a reassignment, and elects a leader.
 func (c *modelCluster) control(p *modelPartition) {
 	kept, inSync := minus(p.replicas, p.removing...), minus(p.isr, p.removing...)
-	hasCopied := len(inSync) > 0 && len(minus(p.adding, inSync...)) == 0
-	if hasCopied && (len(p.adding) >= len(p.removing) || len(inSync) == len(kept)) {
+	hasAdded, hasAll := len(inSync) > 0 && len(minus(p.adding, inSync...)) == 0, len(inSync) == len(kept)
+	completes := map[string]bool{"3.7": hasAdded, "4.2": hasAll, "4.3": hasAdded && (len(p.adding) >= len(p.removing) || hasAll)}
+	if completes[c.release] {
 		p.replicas, p.isr, p.adding, p.removing = kept, inSync, nil, nil
 	}
 	if len(p.isr) >= p.needed() {

@@ -88,9 +88,10 @@ func queryVerdict(t *testing.T, server http.Handler, changes []whatif.Change) (_
 func metadataOf(c *modelCluster) (lines []string) {
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	list := func(ids []int) string { return strings.ReplaceAll(fmt.Sprint(ids), " ", ",") }
+	level := map[string]int{"3.7": 19, "4.2": 29, "4.3": 30}[c.release]
 	for i, b := range c.brokers {
 		add(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"fenced":%t,`+
-			`"features":[{"name":"metadata.version","minSupportedVersion":7,"maxSupportedVersion":30}]}`, i+1, !b.isUp)
+			`"features":[{"name":"metadata.version","minSupportedVersion":7,"maxSupportedVersion":%d}]}`, i+1, !b.isUp, level)
 		add(`ConfigRecord {"resourceType":4,"resourceName":"%d","name":"follower.replication.throttled.rate","value":"1000"}`, i+1)
 	}
 	for i, t := range c.topics {

@@ -107,7 +107,8 @@ func (s *Server) checkCluster(v *pipeline.View, plan *whatif.Plan, changes []wha
 	found, _ := s.checker(v).CheckSubject(subject.OfCluster())
 	c := safety.Cluster{
 		Image: v.Image, Configs: v.Configs(), Health: s.healthOf(v), Quorum: api.QuorumOf(v), HasQuorum: true,
-		Findings: found.Findings, IsCurrent: len(api.MetadataNotCurrent(v, s.o.Now())) == 0, QueriesBrokers: s.o.TopicSizes != nil,
+		Findings: found.Findings, IsCurrent: len(api.MetadataNotCurrent(v, s.o.Now())) == 0,
+		Now: s.o.Now().UnixMilli(), QueriesBrokers: s.o.TopicSizes != nil,
 	}
 	if s.o.AccessLevel != nil {
 		access := s.o.AccessLevel()
@@ -149,7 +150,8 @@ func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, 
 		hasGroups := slices.ContainsFunc(f.Deleted, func(d api.DeletedTopic) bool { return d.Topic == name && len(d.Groups) > 0 })
 		deleted := safety.DeletedTopic{
 			Name: name, HasGroups: hasGroups, IsEmpty: empty[name] == topics[i].NumPartitions(),
-			Retention: safety.RetentionOf(v.Configs(), topics[i]), Traffic: traffic,
+			Retention: safety.RetentionOf(v.Configs(), topics[i]), LacksPolicy: !safety.KnowsCleanupPolicy(v.Image, v.Configs(), name),
+			Traffic: traffic,
 		}
 		f.Checked = append(f.Checked, deleted.Check()...)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -84,6 +85,11 @@ func (c safetyCase) predict(t *testing.T) api.Whatif[api.Prediction] {
 
 func topicConfig(topic, name, value string) string {
 	return fmt.Sprintf(`ConfigRecord {"resourceType":2,"resourceName":%q,"name":%q,"value":%q}`, topic, name, value)
+}
+
+// controller registers a controller whose highest metadata.version is level.
+func controller(level int) []string {
+	return []string{fmt.Sprintf(`RegisterControllerRecord {"controllerId":3000,"features":[{"name":"metadata.version","maxSupportedVersion":%d}]}`, level)}
 }
 
 func reassigning(replicas, throttle string) string {
@@ -162,8 +168,43 @@ func TestSafety(t *testing.T) {
 			verdict: "unknown", check: "redundancy", reason: "A restart may not bring broker 3 back in sync",
 		},
 		"a restart after a throttled replica has restarted": {
-			plan: restartTwo, isr: "1,2", records: throttled, verdict: "unsafe", check: "availability",
+			plan: restartTwo, isr: "1,2", records: throttled, verdict: "unknown", check: "availability",
 		},
+		"a restart after a long-throttled replica has restarted": {
+			plan: restartTwo, records: throttled, verdict: "unsafe", check: "availability", reason: "has kept broker 3 out of sync for 6 min",
+			change: func(s *scenario) {
+				s.metadata(`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[1,2]}`)
+				s.each(func(c *sidecar) { c.Wait(6 * time.Minute) })
+				s.metadata(`NoOpRecord {}`)
+			},
+		},
+		"two restarts after a throttled move": {
+			plan: strings.TrimSuffix(reassigning("1,3,4", "1000"), "]") + "," + restartTwo[1:], verdict: "unknown", reason: "throttle",
+		},
+		"a move and a restart": {
+			plan: strings.TrimSuffix(move, "]") + "," + restart[1:], verdict: "safe", reason: "if each reassignment has finished",
+		},
+		"restarting a fenced voter that the majority needs": {
+			plan: `[{"kind":"restartBroker","broker":3}]`, records: []string{fmt.Sprintf(fenced, 2), fmt.Sprintf(fenced, 3)}, change: withVoters,
+			verdict: "unknown", check: "quorum",
+		},
+		"unregistering an eligible replica of an offline partition": {
+			plan: `[{"kind":"unregisterBroker","broker":2}]`, minISR: "1", verdict: "unknown", check: "messages",
+			records: append(slices.Clone(offline), `PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2,3],"eligibleLeaderReplicas":[1,2]}`),
+		},
+		"unregistering the last running follower": {
+			plan: `[{"kind":"unregisterBroker","broker":2}]`, verdict: "unknown", check: "availability", reason: "too few running replicas",
+			records: slices.Concat(offline[1:4], []string{
+				`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[3],"leader":3}`, fmt.Sprintf(fenced, 1),
+			}),
+		},
+		"unregistering the destination of a move": {
+			plan: `[{"kind":"unregisterBroker","broker":2}]`, verdict: "unknown", check: "completion", reason: "cannot finish",
+			records: slices.Concat(offline[1:4], []string{
+				`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[1,3],"addingReplicas":[2]}`, fmt.Sprintf(fenced, 2),
+			}),
+		},
+		"reducing a degraded partition to one replica": {plan: reassigning("1", "0"), isr: "1", minISR: "1", verdict: "unsafe", check: "redundancy"},
 		"two restarts under a leftover throttle": {
 			plan: restartTwo, records: throttled, verdict: "unknown", check: "availability", reason: "throttle may keep broker 3 from catching up",
 		},
@@ -193,16 +234,24 @@ func TestSafety(t *testing.T) {
 			plan: `[{"kind":"unregisterBroker","broker":3}]`, verdict: "unsafe", check: "redundancy", reason: "affects __consumer_offsets 1-2.",
 		},
 		"a reduction that keeps a lagging replica": {plan: reassigning("1,3", "0"), isr: "1,2", minISR: "1", verdict: "unknown", check: "completion"},
+		"that reduction on Kafka 3.7":              {plan: reassigning("1,3", "0"), isr: "1,2", records: controller(19), verdict: "unsafe", check: "availability"},
 		"a move that keeps a replica that is down": {
-			plan: reassigning("1,4,3", "0"), isr: "1,2", records: []string{fmt.Sprintf(fenced, 3)}, verdict: "safe",
+			plan: reassigning("1,4,3", "0"), isr: "1,2", records: append(controller(30), fmt.Sprintf(fenced, 3)), verdict: "safe",
+		},
+		"that move on Kafka 4.2": {
+			plan: reassigning("1,4,3", "0"), isr: "1,2", records: append(controller(29), fmt.Sprintf(fenced, 3)), verdict: "unknown", reason: "is blocked",
+		},
+		"that move on an unknown release": {
+			plan: reassigning("1,4,3", "0"), isr: "1,2", records: []string{fmt.Sprintf(fenced, 3)}, verdict: "unknown", reason: "Kafka version",
 		},
 		"repeating a move": {
 			plan: move, verdict: "safe",
 			records: []string{`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2,4,3],"isr":[1,3],"addingReplicas":[2,4],"removingReplicas":[3]}`},
 		},
 		"undoing a move by another one": {
-			plan: reassigning("1,2,3", "0"), verdict: "unknown", check: "completion",
-			records: []string{`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2,4,3],"addingReplicas":[4],"removingReplicas":[3]}`},
+			plan: reassigning("1,2,3", "0"), verdict: "unknown", reason: "is blocked",
+			records: append(controller(30),
+				`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2,4,3],"addingReplicas":[4],"removingReplicas":[3]}`),
 		},
 		"a move between directories": {
 			plan:    `[{"kind":"reassign","plan":{"partitions":[{"topic":"orders","partition":0,"replicas":[1,2,3],"log_dirs":["/b","any","any"]}]}}]`,

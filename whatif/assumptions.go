@@ -19,7 +19,7 @@ const (
 	OutrunsThrottle AssumptionKind = iota
 	// RestartRepairs assumes that a replica catches up after a restart, although it was out of sync, or its broker was down.
 	RestartRepairs
-	// ElectsCleanly assumes Kafka's default for unclean.leader.election.enable, which no broker has reported.
+	// ElectsCleanly assumes Kafka's default for unclean.leader.election.enable, which no controller has reported.
 	ElectsCleanly
 )
 
@@ -45,7 +45,7 @@ func (b *builder) assume(kind AssumptionKind, broker nodeID) bool {
 
 // isThrottled reports whether a replication throttle applies to a follower while it is out of sync.
 func (b *builder) isThrottled(c *partitionChange, follower nodeID) bool {
-	return throttle.Between(b.plan.configs, c.topic.Name(), c.number, c.leader, follower) > 0
+	return b.throttled[c.name()] || throttle.Between(b.plan.configs, c.topic.Name(), c.number, c.leader, follower) > 0
 }
 
 // catchesUpAfterRestart reports whether a follower rejoins the ISR. before is the image from before its broker stopped.
@@ -53,27 +53,17 @@ func (b *builder) catchesUpAfterRestart(c *partitionChange, follower nodeID, bef
 	var was image.Partition
 	topic, _ := before.Topics().ByID(c.topic.ID())
 	topic.Partition(c.number, &was)
-	broker, _ := before.Cluster().Broker(follower)
-	wasOutOfSync := !slices.Contains(was.Isr, follower)
-	switch isThrottled := b.isThrottled(c, follower); {
-	case isThrottled && wasOutOfSync && !broker.Fenced: // the restart changes nothing about what holds it back
-		b.plan.heldBack = append(except(b.plan.heldBack, follower), follower)
-		return false
-	case isThrottled:
+	switch {
+	case b.isThrottled(c, follower):
 		return b.assume(OutrunsThrottle, follower)
-	case wasOutOfSync:
+	case !slices.Contains(was.Isr, follower):
 		return b.assume(RestartRepairs, follower)
 	}
 	return true
 }
 
-// HeldBack returns the brokers that the plan restarts, and that a replication throttle keeps out of some ISRs before and afterward.
-func (p *Plan) HeldBack() []nodeID { return p.heldBack }
-
 // electsUncleanly reports whether the controller makes a replica that lacks committed messages the leader of an offline partition.
 func (b *builder) electsUncleanly(c *partitionChange, candidate nodeID) bool {
-	if isEnabled, isKnown := b.plan.configs.UncleanElection(c.topic.Name(), candidate); isKnown {
-		return isEnabled
-	}
-	return !b.assume(ElectsCleanly, candidate)
+	isEnabled, isCertain := b.plan.configs.UncleanElection(c.topic.Name(), b.image().Cluster())
+	return isEnabled || !isCertain && !b.assume(ElectsCleanly, candidate)
 }

@@ -105,7 +105,7 @@ func (b *builder) rejoin(id nodeID, before *image.MetadataImage) error {
 				return
 			}
 			c.join(id)
-			if c.completeReassignment() {
+			if b.completeReassignment(c) {
 				b.elect(c, b.isUp)
 			}
 			if name := c.topic.Name(); len(c.replicas) < len(c.was.Replicas) && !slices.Equal(b.racksOf(c.was.Replicas), b.racksOf(c.replicas)) {

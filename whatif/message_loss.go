@@ -18,8 +18,8 @@ const (
 	UncleanElection LossKind = iota
 	// LastCopy means that the broker is unregistered, and that no other has all the messages that are left.
 	LastCopy
-	// NewestMessages means that the partition carries on without the broker, which may be its last leader. The other replicas may have
-	// only the committed messages, or may lose their eligibility if they have crashed.
+	// NewestMessages means that the partition carries on without the broker, whose log may be the longest. An eligible leader replica
+	// may have only the committed messages, and fewer still if it has crashed.
 	NewestMessages
 )
 
@@ -73,7 +73,7 @@ func (b *builder) discard(name TopicPartition, p *image.Partition, id nodeID) {
 	switch {
 	case slices.Equal(best, []nodeID{id}):
 		b.lose(LastCopy, id, name)
-	case !isRanked, len(p.Isr) == 0 && slices.Contains(p.LastKnownElr, id):
+	case !isRanked, len(p.Isr) == 0 && slices.Contains(slices.Concat(p.Elr, p.LastKnownElr), id):
 		b.lose(NewestMessages, id, name)
 	}
 }

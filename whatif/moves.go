@@ -60,6 +60,9 @@ func (b *builder) reassign(c *Change) error {
 		return err
 	}
 	maps.Copy(b.plan.reassigned, moved)
+	if c.Throttle > 0 {
+		maps.Copy(b.throttled, moved)
+	}
 	return b.preferLeaders(func(t image.Topic, number int32, _ *image.Partition) bool {
 		return moved[TopicPartition{t.Name(), number}]
 	})
@@ -109,7 +112,7 @@ func (b *builder) beginMove(c *partitionChange, target []nodeID) *partitionChang
 	if len(removing) > 0 {
 		c.removing = removing
 	}
-	c.completeReassignment()
+	b.completeReassignment(c)
 	b.elect(c, b.isUp)
 	return c
 }
@@ -129,7 +132,7 @@ func (b *builder) endMove(begun *partitionChange, setsThrottle bool) *partitionC
 			c.join(id)
 		}
 	}
-	if c.completeReassignment() {
+	if b.completeReassignment(&c) {
 		b.elect(&c, b.isUp)
 	}
 	return &c
@@ -153,7 +156,7 @@ func (b *builder) explainMove(m *move, begin, end *step) {
 		end.parts[name]++
 	}
 	gained, lost := subtract(after, before), subtract(before, after)
-	switch awaited := m.ended.awaited(); {
+	switch awaited := b.plan.awaited(m.ended); {
 	case len(awaited) > 0:
 		begin.addReason(name, wording.PlanMoveStalls(name, number, awaited[0]))
 	case slices.Equal(before, after) && !slices.Equal(before, during):

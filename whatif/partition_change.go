@@ -40,30 +40,6 @@ func (c *partitionChange) join(id nodeID) {
 
 func (c *partitionChange) isReassigning() bool { return len(c.adding)+len(c.removing) > 0 }
 
-// awaited returns the replicas that must join the ISR before the reassignment completes, which are none once it can complete
-// (PartitionReassignmentReplicas.maybeCompleteReassignment). The controller waits for a retained replica only if the replication
-// factor drops, or if no other would be in sync.
-func (c *partitionChange) awaited() []nodeID {
-	target, inSync := without(c.replicas, c.removing), without(c.isr, c.removing)
-	switch {
-	case !c.isReassigning():
-		return nil
-	case len(c.adding) < len(c.removing), len(c.adding) == 0 && len(inSync) == 0:
-		return without(slices.Concat(target, without(c.adding, target)), inSync)
-	}
-	return without(c.adding, inSync)
-}
-
-// completeReassignment drops the old replicas if the controller would, and reports whether it has.
-func (c *partitionChange) completeReassignment() bool {
-	if !c.isReassigning() || len(c.awaited()) > 0 {
-		return false
-	}
-	c.replicas, c.isr, c.elr = without(c.replicas, c.removing), without(c.isr, c.removing), without(c.elr, c.removing)
-	c.adding, c.removing = nil, nil
-	return true
-}
-
 // elect keeps the leader if it can stay, and otherwise elects one among the brokers for which isUp is true
 // (PartitionChangeBuilder.electAnyLeader). It records the messages that the election loses.
 func (b *builder) elect(c *partitionChange, isUp func(nodeID) bool) {

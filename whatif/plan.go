@@ -55,8 +55,10 @@ type Plan struct {
 	planned     []Change
 	assumptions []Assumption
 	reassigned  map[TopicPartition]bool
-	heldBack    []nodeID
-	lost        map[messageLossKey][]TopicPartition
+	// completionRules is never empty.
+	completionRules  []completionRule
+	dependsOnRelease bool
+	lost             map[messageLossKey][]TopicPartition
 }
 
 // opening records the first plan image in which a topic's hash is unpredictable because it depends on a controller
@@ -120,7 +122,7 @@ func (c Cluster) plan(changes []Change, isWorstCase bool) (*Plan, error) {
 	if len(changes) > maxChanges {
 		return nil, fmt.Errorf("%w: it has %d changes, and the limit is %d", ErrTooLarge, len(changes), maxChanges)
 	}
-	b := &builder{isWorstCase: isWorstCase, plan: &Plan{
+	b := &builder{isWorstCase: isWorstCase, throttled: make(map[TopicPartition]bool), plan: &Plan{
 		images:      []*image.MetadataImage{c.Image},
 		timelines:   make(map[timelineKey]*timeline),
 		leaderViews: make(map[leaderViewKey]*leaderView),
@@ -136,10 +138,11 @@ func (c Cluster) plan(changes []Change, isWorstCase bool) (*Plan, error) {
 		leadersReturn: c.BrokerConfigs.LeadersReturn(c.Image.Cluster()),
 		maxStates:     maxStates,
 
-		cluster:    c,
-		planned:    changes,
-		reassigned: make(map[TopicPartition]bool),
-		lost:       make(map[messageLossKey][]TopicPartition),
+		cluster:         c,
+		planned:         changes,
+		reassigned:      make(map[TopicPartition]bool),
+		completionRules: completionRules(c.Image.Cluster()),
+		lost:            make(map[messageLossKey][]TopicPartition),
 	}}
 	for i := range changes {
 		if kind := changes[i].Kind; (kind == Upgrade || kind == Downgrade) && len(changes) > 1 {
@@ -177,6 +180,8 @@ type builder struct {
 	records int
 	// isWorstCase is set if no assumption holds.
 	isWorstCase bool
+	// throttled holds the partitions that the plan reassigns under its own throttle, which stays until it is removed.
+	throttled map[TopicPartition]bool
 }
 
 func (b *builder) image() *image.MetadataImage { return b.plan.End() }

@@ -56,7 +56,7 @@ func (w *outageTracker) remedy(l loss, image int, before, after *image.Partition
 // unblock returns what the reassignment of partition p needs, apart from the time to copy its new replicas. index is that of the plan
 // image that p comes from.
 func (w *outageTracker) unblock(index int, p *image.Partition) (_ remedy, isBlocked bool) {
-	awaited := changeOf(image.Topic{}, 0, p).awaited()
+	awaited := w.plan.awaited(changeOf(image.Topic{}, 0, p))
 	down := slices.DeleteFunc(slices.Clone(awaited), func(id nodeID) bool {
 		b, isRegistered := w.plan.images[index].Cluster().Broker(id)
 		return isRegistered && !b.Fenced

@@ -38,8 +38,10 @@ var laterLevels = map[string][2]int16{"4.2": {supports42, newest41}, "4.3": {new
 const oldestIn4 = 7
 
 // supported returns the highest metadata.version that a broker supports, or 0 if it advertises none.
-func supported(broker *image.Broker) int16 {
-	for _, f := range broker.Features {
+func supported(broker *image.Broker) int16 { return highestLevel(broker.Features) }
+
+func highestLevel(features []image.SupportedFeature) int16 {
+	for _, f := range features {
 		if f.Name == image.MetadataVersionFeature {
 			return f.Max
 		}

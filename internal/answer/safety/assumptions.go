@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
@@ -18,11 +20,11 @@ import (
 func (c *Cluster) violations(simulated *whatif.Plan, p plan) []check {
 	outages, _ := simulated.Outages(c.Configs.Told)
 	facts := Facts{Harm: api.Harm{Outages: api.NewOutages(outages)}}
-	all := slices.Concat(lostMessages(simulated, p), facts.outages(), c.lastCopies(simulated, p))
+	all := slices.Concat(lostMessages(simulated, p), facts.outages(), lastCopies(simulated, p))
 	return slices.DeleteFunc(all, func(one check) bool { return one.Verdict != Unsafe })
 }
 
-// assumptions returns an unknown result if a plan violates an invariant only in its worst case.
+// assumptions returns a result if a plan violates an invariant only in its worst case. It is unknown, unless that case has already begun.
 func (c *Cluster) assumptions(simulated *whatif.Plan, p plan) []check {
 	if len(simulated.Assumptions()) == 0 || len(c.violations(simulated, p)) > 0 {
 		return nil
@@ -33,6 +35,10 @@ func (c *Cluster) assumptions(simulated *whatif.Plan, p plan) []check {
 		found = []check{{Name: availability, Text: "The change is then not possible."}}
 	} else if found = c.violations(worst, p); len(found) == 0 {
 		return nil
+	}
+	if f := c.heldBack(simulated.Assumptions()[0]); f != nil {
+		return []check{unsafe(found[0].Name, fmt.Sprintf("a replication throttle has kept broker %d out of sync for %s, which this change does "+
+			"not repair. %s", f.Subject.NodeID(), humanize.Seconds(c.Now-f.Since), found[0].Text), removeThrottle)}
 	}
 	var doubts, advice []string
 	for _, kind := range []whatif.AssumptionKind{whatif.OutrunsThrottle, whatif.RestartRepairs, whatif.ElectsCleanly} {
@@ -63,12 +69,22 @@ func describeAssumption(kind whatif.AssumptionKind, ids ...kafka.NodeID) (doubt,
 
 const removeThrottle = "first remove the throttle, or raise it and wait until the replicas are in sync"
 
-// heldBack says why a broker that a plan restarts is still out of sync afterward, if the plan has a violation.
-func (c *Cluster) heldBack(simulated *whatif.Plan, p plan) []check {
-	brokers := simulated.HeldBack()
-	if len(brokers) == 0 || len(c.violations(simulated, p)) == 0 {
+// heldBack returns the finding about a broker that a throttle has kept out of sync for long enough to show a trend, or nil.
+func (c *Cluster) heldBack(a whatif.Assumption) *findings.Finding {
+	for i := range c.Findings {
+		f := &c.Findings[i]
+		isLasting := f.Kind == "replicaLagging" && f.Since != 0 && c.Now-f.Since >= testimony.TrendSpan
+		if a.Kind == whatif.OutrunsThrottle && isLasting && f.Subject.NodeID() == a.Broker {
+			return f
+		}
+	}
+	return nil
+}
+
+func controllerRelease(simulated *whatif.Plan) []check {
+	if !simulated.DependsOnRelease() {
 		return nil
 	}
-	return []check{unsafe(problems, fmt.Sprintf("broker %d is out of sync under a replication throttle, which a restart does not change", brokers[0]),
-		removeThrottle)}
+	return []check{unknown(completion, "a reassignment keeps a replica that is out of sync. Whether it waits for that replica depends on the "+
+		"active controller's Kafka version, which is not known", "first bring that replica back in sync, or replace it too")}
 }

@@ -60,9 +60,9 @@ func (c *Cluster) roll(p plan) (all []check) {
 	if !p.rolls() {
 		return nil
 	}
-	if len(c.Health.Down) > 0 {
-		all = append(all, unsafe(availability, fmt.Sprintf("broker %d is down, and a rolling restart stops each of the others", c.Health.Down[0]),
-			"start it first"))
+	if c.Health.Leaderless.Count > 0 { // the order in which their brokers return decides which replica leads
+		all = append(all, unknown(messages, humanize.Plural(c.Health.Leaderless.Count, "partition is", "partitions are")+" offline",
+			"first bring them back online"))
 	}
 	if restarts := c.Health.RestartsWith(c.Quorum); len(restarts) > 0 {
 		name := availability
@@ -116,7 +116,8 @@ func (c *Cluster) newPartitions(p plan) (all []check) {
 			needed, _ = c.Configs.MinISR().Needed(change.Topic, &existing)
 		} else if change.Kind == whatif.CreateTopic { // the plan has no replication factor, so assume the usual one
 			replicas = min(3, c.Image.Cluster().NumBrokers())
-			needed = min(2, replicas)
+			byDefault, _ := c.Configs.MinISR().Of(change.Topic, kafka.NoNode)
+			needed = min(max(2, byDefault), replicas)
 		}
 		if down > 0 && max(1, replicas-down) < needed {
 			all = append(all, unknown(availability, fmt.Sprintf("a new partition of %s may get a replica on broker %d, which is down, "+

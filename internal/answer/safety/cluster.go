@@ -28,6 +28,8 @@ type Cluster struct {
 	Findings []findings.Finding
 	// IsCurrent is false if Image is only the last known metadata.
 	IsCurrent bool
+	// Now is in Unix milliseconds.
+	Now int64
 	// QueriesBrokers is false for log files and the demo.
 	QueriesBrokers bool
 }
@@ -40,7 +42,7 @@ func (c *Cluster) Check(simulated *whatif.Plan, changes []whatif.Change) []api.S
 	p := plan(changes)
 	all := slices.Concat(
 		c.roll(p), c.newPartitions(p), lostMessages(simulated, p), c.keys(p), c.voters(p),
-		c.assumptions(simulated, p), c.heldBack(simulated, p), c.lastCopies(simulated, p),
+		c.assumptions(simulated, p), controllerRelease(simulated), lastCopies(simulated, p), c.stranded(simulated, p),
 		c.problems(simulated, p), directoryMoves(c.Image, p), c.alreadyDown(p))
 	if !c.IsCurrent {
 		all = append(all, outdated)

@@ -211,6 +211,10 @@ func describeCopying(c *api.Copying) string {
 	if !c.IsThrottled {
 		return text + ", without a throttle."
 	}
+	const secondsPerYear = 365 * 24 * 3600
+	if c.Seconds > secondsPerYear {
+		return text + ". Under the throttle, that takes more than a year."
+	}
 	duration := humanize.Seconds(1000 * max(1, int64(math.Ceil(c.Seconds))))
 	return text + ". Under the throttle, that takes about " + duration + ", and longer if the partitions receive messages."
 }

@@ -53,7 +53,9 @@ type DeletedTopic struct {
 	// IsEmpty is true if every partition was measured, and has no message in local or tiered storage.
 	IsEmpty   bool
 	Retention brokerconfig.Retention
-	Traffic   *api.TopicTraffic
+	// LacksPolicy is true if Retention may be wrong about compaction.
+	LacksPolicy bool
+	Traffic     *api.TopicTraffic
 }
 
 // RetentionOf returns the retention settings of a topic's first partition.
@@ -96,6 +98,8 @@ func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 	case r.Tiered:
 		all = append(all, unknown(messages, topic+" uses tiered storage, so it may be an archive that consumers read again. Its remote "+
 			"segments are deleted too", askOwner))
+	case d.LacksPolicy:
+		all = append(all, unknown(messages, "it is not known whether "+topic+" is compacted, and so holds state", askOwner))
 	case r.Ms < 0 && r.Bytes < 0:
 		all = append(all, unknown(messages, topic+" has no known retention limit, so it may be an archive that consumers read again", askOwner))
 	}

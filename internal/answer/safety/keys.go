@@ -3,6 +3,7 @@ package safety
 import (
 	"strings"
 
+	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
@@ -40,21 +41,18 @@ func (c *Cluster) keysOf(name string) check {
 	case strings.HasSuffix(name, "-changelog"), strings.HasSuffix(name, "-repartition"):
 		return unknown(keys, topic+" is named like an internal topic of Kafka Streams, whose partitions must match the application's tasks"+
 			irreversible, "leave it to the application")
-	case !c.knowsCleanupPolicy(name):
+	case c.QueriesBrokers && !KnowsCleanupPolicy(c.Image, c.Configs, name): // log files never show server.properties
 		return unknown(keys, "it is not known whether "+topic+" is compacted, and so holds state by key"+irreversible,
 			"grant kraftside DESCRIBE_CONFIGS on the topic and the cluster")
 	}
 	return safe(keys, topic+" is not compacted, and is not a state topic of Kafka")
 }
 
-// knowsCleanupPolicy accepts Kafka's default for log files, which cannot show a broker's server.properties. Polls have only the settings
-// of the topics that could be described.
-func (c *Cluster) knowsCleanupPolicy(topic string) bool {
-	if _, isSet := c.Configs.Log.Get(image.ConfigResource{Type: image.TopicConfig, Name: topic}, "cleanup.policy"); isSet {
-		return true
-	}
-	_, hasDefault := c.Configs.Broker(kafka.NoNode, "log.cleanup.policy")
-	return !c.Image.Provenance().Polled() && (hasDefault || !c.QueriesBrokers)
+// KnowsCleanupPolicy reports whether a topic's effective cleanup.policy has been read. Polls have all settings of a topic, or none.
+func KnowsCleanupPolicy(m *image.MetadataImage, configs brokerconfig.Configs, topic string) bool {
+	_, isSet := configs.Log.Get(image.ConfigResource{Type: image.TopicConfig, Name: topic}, "cleanup.policy")
+	_, hasDefault := configs.Broker(kafka.NoNode, "log.cleanup.policy")
+	return isSet || hasDefault && !m.Provenance().Polled()
 }
 
 // Rekeyed returns a result for Facts.Checked if a plan adds partitions to an input of what may be a stopped Kafka Streams application.

@@ -32,3 +32,7 @@ func addPartition(to *api.PartitionCount, topic string, number int32) {
 		to.First = append(to.First, api.NamedPartition{Topic: topic, Partition: number})
 	}
 }
+
+func partitionsAre(p *api.PartitionCount) string {
+	return humanize.Plural(p.Count, "partition is", "partitions are")
+}

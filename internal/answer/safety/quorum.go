@@ -72,18 +72,22 @@ func (c *Cluster) retiredVoters(p plan) (all []check) {
 // that has just exited has fetched as recently as one that is starting.
 func (c *Cluster) neededFencedVoter(p plan) (voter kafka.NodeID, isNeeded bool) {
 	var fenced []kafka.NodeID
-	running, stopped, stopsVoter := 0, p.stopped(c.Image), false
+	running, stopped := 0, p.stopped(c.Image)
+	var stopsRunning, stopsFenced bool
 	for _, v := range c.Quorum.Voters {
+		isStopped := v.Combined && slices.Contains(stopped, v.ID)
 		switch {
 		case v.State != health.VoterUp:
 		case v.Combined && slices.Contains(c.Health.Down, v.ID):
-			fenced = append(fenced, v.ID)
+			fenced, stopsFenced = append(fenced, v.ID), stopsFenced || isStopped
 		default:
-			running++
-			stopsVoter = stopsVoter || v.Combined && slices.Contains(stopped, v.ID)
+			running, stopsRunning = running+1, stopsRunning || isStopped
 		}
 	}
-	if len(fenced) == 0 || !stopsVoter || running-1 >= c.Quorum.Majority() {
+	if stopsRunning {
+		running--
+	}
+	if len(fenced) == 0 || !stopsRunning && !stopsFenced || running >= c.Quorum.Majority() {
 		return kafka.NoNode, false
 	}
 	return fenced[0], true

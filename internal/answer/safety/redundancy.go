@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
 )
@@ -14,13 +13,12 @@ import (
 
 // lastCopies finds the partitions that a plan leaves with one in-sync replica, although no client may notice that. A partition with
 // two replicas has one during every restart, so a temporary loss counts only if the partition is already under-replicated.
-func (c *Cluster) lastCopies(simulated *whatif.Plan, p plan) (all []check) {
+func lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 	if !p.changesReplicas() {
 		return nil
 	}
-	var permanently, stranded, temporarily api.PartitionCount
+	var permanently, temporarily api.PartitionCount
 	images := slices.Collect(simulated.Images())
-	minISR := c.Configs.MinISR()
 	var later, last image.Partition
 	for _, topic := range simulated.Start().Topics().Sorted() {
 		final, exists := simulated.End().Topics().ByName(topic.Name())
@@ -34,12 +32,9 @@ func (c *Cluster) lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 			}
 			lacksReplica := len(now.Isr) < len(now.Replicas)-len(now.AddingReplicas)
 			final.Partition(number, &last)
-			needed, _ := minISR.Needed(topic.Name(), &last)
 			switch {
-			case len(now.Isr) > 1 && len(last.Isr) == 1:
+			case len(now.Isr) > 1 && len(last.Isr) == 1, len(now.Replicas)-len(now.RemovingReplicas) > 1 && len(last.Replicas) == 1:
 				addPartition(&permanently, topic.Name(), number)
-			case slices.ContainsFunc(last.Replicas, p.unregisters) && countRegistered(simulated.End(), last.Replicas) < max(2, needed):
-				addPartition(&stranded, topic.Name(), number)
 			case len(now.Isr) < 2:
 			// The simulation of an upgrade has no step for each restart.
 			case lacksReplica && (p.rolls() && len(now.Isr) == 2 || slices.ContainsFunc(images, hasOneCopyIn)):
@@ -49,24 +44,13 @@ func (c *Cluster) lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 	}
 	report := func(found *api.PartitionCount, state, advice string) {
 		if found.Count > 0 {
-			all = append(all, unsafe(redundancy, humanize.Plural(found.Count, "partition is", "partitions are")+state+affecting(found), advice))
+			all = append(all, unsafe(redundancy, partitionsAre(found)+state+affecting(found), advice))
 		}
 	}
 	report(&permanently, " left with one in-sync replica, so any restart or disk failure then causes an outage",
 		"keep at least two replicas on running brokers")
-	report(&stranded, " left with too few replicas on registered brokers ever to be both writable and redundant",
-		"first reassign them to other brokers")
 	report(&temporarily, " already under-replicated, and will have only one in-sync replica", "wait until the other replicas are in sync")
 	return all
-}
-
-func countRegistered(m *image.MetadataImage, brokers []kafka.NodeID) (n int) {
-	for _, id := range brokers {
-		if _, isRegistered := m.Cluster().Broker(id); isRegistered {
-			n++
-		}
-	}
-	return n
 }
 
 // durability accepts a lower replication factor or fewer racks, which may be the purpose of the plan. Cluster.Check finds the losses that

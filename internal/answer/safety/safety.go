@@ -227,8 +227,15 @@ func (f *Facts) reassurance() string {
 			stops++
 		}
 	}
+	var conditions []string
+	if stops > 0 && plan(f.Changes).has(whatif.Reassign) {
+		conditions = append(conditions, "each reassignment has finished before the next step")
+	}
 	if stops > 1 || plan(f.Changes).rolls() {
-		text += ", if each broker is in sync again before the next one stops"
+		conditions = append(conditions, "each broker is in sync again before the next one stops")
+	}
+	if conditions != nil {
+		text += ", if " + strings.Join(conditions, " and ")
 	}
 	if len(f.DurabilityLosses) > 0 {
 		return text + ". It does make some partitions less durable."

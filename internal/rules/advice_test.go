@@ -31,13 +31,14 @@ func assertAdvice(t *testing.T, advice, phrase string, isOffered bool) {
 
 func TestShorterRetentionNeedsAllPreconditions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const deletes = "cleanup.policy=delete"
+		const deletes = "cleanup.policy=delete retention.ms=604800000"
 		topics := map[string]struct{ settings, want string }{
 			"orders":                {deletes, "You can also shorten its retention."},
 			"clicks":                {deletes, "A retention below 21 min would delete messages that archive has not consumed. A shorter one also affects billing."},
 			"unread":                {deletes, "No group consumes it"},
 			"unknown":               {"", "check its cleanup.policy"},
-			"ledger":                {deletes + " retention.ms=-1", "keep messages indefinitely"},
+			"ledger":                {deletes + " retention.ms=-1", "no known retention limit"},
+			"inherited":             {"cleanup.policy=delete", "no known retention limit"},
 			"windows":               {"cleanup.policy=compact,delete retention.ms=60000000", "It is compacted"},
 			"shop-join-changelog":   {deletes, "a framework's state"},
 			"shop-join-repartition": {deletes, "a framework's state"},

@@ -71,7 +71,7 @@ func brokerStopsSince(entries iter.Seq[*history.Entry], since int64) (all []brok
 			}
 			all[at].hadImpact = all[at].hadImpact || c.Leaderless+c.BelowMinISR > 0
 			switch c.Kind {
-			case delta.BrokerRestarted:
+			case delta.BrokerRestarted, delta.BrokerRegistered: // the latter if it was unregistered in between
 				all[at].starts++
 				all[at].startedAt = e.Time
 			case delta.BrokerUnfenced:

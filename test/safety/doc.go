@@ -20,6 +20,7 @@
 // A plan is risky by design, and so neither harmful nor harmless, if Kafka shows any of these and no client has noticed:
 //
 //   - A partition loses a replica, and is left with one in sync, or with fewer than min.insync.replicas.
+//   - A voter is unregistered.
 //   - A reassignment waits for a broker that is down.
 //   - A partition with fewer replicas than min.insync.replicas is copied. Writes fail until the copy is complete.
 package safety

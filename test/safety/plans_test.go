@@ -25,6 +25,8 @@ type plan struct {
 	flags       []string // the change, as flags of whatif
 	details     string   // the parts of the change that the flags do not show
 	apply       func()
+	// unregistered is the running broker that the plan unregisters, or 0.
+	unregistered int32
 
 	// These are set by apply.
 	isDeleted, isCopied bool
@@ -126,7 +128,7 @@ func (tr *trial) restart(broker int32, options ...realkafka.StartOption) {
 func (tr *trial) drawUnregister(p *plan) {
 	tr.drawApplication(p, anyShape, tr.registered())
 	broker := tr.pick(tr.running())
-	p.flags = []string{"--unregister-broker", fmt.Sprint(broker)}
+	p.flags, p.unregistered = []string{"--unregister-broker", fmt.Sprint(broker)}, broker
 	p.apply = func() {
 		tr.must(tr.StopBroker(broker))
 		// Without a quorum, the request would stay queued until the broker is back.

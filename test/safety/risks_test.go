@@ -21,6 +21,9 @@ func (tr *trial) riskOf(p *plan, before []int) string {
 	if p.isDeleted {
 		return ""
 	}
+	if slices.Contains(voters, p.unregistered) {
+		return "the quorum loses a voter"
+	}
 	reassignments, err := tr.admin.ListPartitionReassignments(tr.ctx(), map[string]map[int32]struct{}{p.topic.name: {0: {}, 1: {}}})
 	tr.must(err)
 	for _, r := range reassignments[p.topic.name] {

@@ -94,9 +94,11 @@ var corrected = map[string]string{
 
 	`3850fba POST /v1/whatif [{"kind":"rack","broker":2,"rack":"rack-7"}] .safety.checks`: checksMessages,
 	"3850fba whatif --restart-broker 3 .safety.checks":                                    checksMessages,
+	"3850fba whatif --delete-topic orders .safety.checks":                                 checksPolicy,
 }
 
 const (
+	checksPolicy    = "a topic whose cleanup.policy is unknown was taken not to be compacted"
 	checksMessages  = "a restart was called safe without checking that it loses no messages"
 	wereGuesses     = "causes were ruled out by searches that could not have found them, and ordered by hand-set ranks"
 	onlyTheEnd      = "a classic group logs only the end of a rebalance, which was reported as taking no time"

@@ -75,6 +75,10 @@ func (c *Cluster) reliesOn(simulated *whatif.Plan, p plan, f *findings.Finding) 
 	if mayStayDown || receives || takesOver {
 		return true
 	}
+	// The simulation counts on a broker that is down only once the plan has restarted it.
+	if slices.Contains(c.Health.Down, broker) && !slices.Contains(stopped, broker) {
+		return false
+	}
 	return !c.onlyStarts(p) && (c.needsVoter(p, broker) || standsIn(simulated, broker, stopped))
 }
 

@@ -261,7 +261,7 @@ func (u *uncommitted) wholeLog(now int64) PartitionLag {
 	if l.Age.Least >= 2*tolerance {
 		l.State = Stalled
 	}
-	return PartitionLag{Partition: u.log.Partition, Lag: l, Committed: -1, End: end, Note: Unowned}
+	return PartitionLag{Partition: u.log.Partition, Lag: l, Committed: -1, Start: u.log.start, End: end, Note: Unowned}
 }
 
 // Omitted returns the number of partitions of the measured topics that have no committed offset, for a group whose members have all

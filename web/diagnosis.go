@@ -55,7 +55,7 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	// The diagnosis needs only this sidecar's metadata. Every peer keeps the same incidents, so a missing one hides nothing.
+	// The findings need only this sidecar's metadata. Every peer keeps the same incidents, so a missing one hides none of them.
 	incidents.Missing, incidents.Loading, incidents.NotCurrent = []api.Missing{}, nil, notCurrent
 	d := api.NewSubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents)
 	if id.Kind == subject.Broker {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -34,6 +35,9 @@ func (s *Server) addGroupProblems(r *http.Request, id subject.ID, d *api.Subject
 	list, err := s.mergePage(r, "/v1/groups", q, p, selected, describe)
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(list.Missing, func(m api.Missing) bool { return !m.Covered }) {
+		d.Diagnosis.AddUnchecked("the problems of consumer groups", "a sidecar that owns some groups is missing")
 	}
 	for _, encoded := range list.groups {
 		var g struct { // the fields of an api.Group

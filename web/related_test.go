@@ -1,6 +1,7 @@
 package web
 
 import (
+	"net/http"
 	"testing"
 	"time"
 
@@ -17,6 +18,10 @@ func TestTopicAnswerIncludesTheProblemOfAPeersGroup(t *testing.T) {
 		return decode[api.SubjectDiagnosis](t, c.get("/v1/diagnosis?topic=invoices"))
 	}
 	require.Equal(t, api.NoProblemSeen, diagnose(s.sidecars[1]).Answer.State)
+
+	s.sidecars[2].faulty = http.NotFoundHandler()
+	require.Equal(t, "unknown", diagnose(s.sidecars[1]).Answer.State, "the missing sidecar's groups may have a problem")
+	s.sidecars[2].faulty = nil
 
 	partition, _ := s.sidecars[1].View().PartitionOf("billing")
 	s.groups(partition, `5 {"groupId":"billing","memberId":"m"} {"subscribedTopicNames":["invoices"]}`)

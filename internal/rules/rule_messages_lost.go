@@ -58,7 +58,17 @@ func (d *diagnosis) isPastLoss(f *Finding) bool {
 	case f.event != nil:
 		return d.now-d.tookEffect(f.event) > lag.LossQuietPeriod
 	}
-	return d.lag != nil && d.lag.At-f.Until > lag.LossQuietPeriod // only a measurement shows that no more was lost
+	return d.lag != nil && d.lag.At-f.Until > lag.LossQuietPeriod && !d.mayLoseMore() // only a measurement shows that no more was lost
+}
+
+// mayLoseMore reports whether retention is about to overtake the group again. Kafka deletes whole segments, which may be far apart.
+func (d *diagnosis) mayLoseMore() bool {
+	for p := range d.lagging {
+		if p.Lost > 0 && p.LossIn != lag.None && p.LossIn <= eventWindow {
+			return true
+		}
+	}
+	return false
 }
 
 // describeMessagesLost describes messages that retention deleted before the group committed them.

@@ -58,7 +58,7 @@ func recordDemo(t *testing.T) {
 	for _, c := range s.cases { // a mistake would otherwise show only ten minutes later
 		answer := s.explain(t, c.Group)
 		t.Log(answer)
-		require.Regexp(t, `^OK`, answer)
+		require.Regexp(t, `^(OK|INFO .*had no committed offset)`, answer)
 		require.NotContains(t, answer, "rack-4")
 	}
 

@@ -32,7 +32,7 @@ var Demo = []Case{{
 	},
 }, {
 	Group: "payments", Workload: Workload{Replicas: 2, Link: "env", Topic: "orders", Authenticates: true, Protocol: "consumer"},
-	Want: []string{`^OK`, `broker 3 moved from rack-3 to rack-4`, `broker 3 rejoined the ISR`},
+	Want: []string{isFine, `broker 3 moved from rack-3 to rack-4`, `broker 3 rejoined the ISR`},
 }}
 
 // All holds the failures, the traps and the other kinds of workload. The expectations were written before the first run.
@@ -56,10 +56,10 @@ var failures = []Case{{
 }, {
 	Group: "probed", Causes: "probeFailed",
 	Workload: Workload{Liveness: true}, Message: "unhealthy",
-	Want: []string{`^OK`, `probed` + pod + ` .*liveness probe`}, Never: []string{`OOM`, `crash`, noAddress},
+	Want: []string{isFine, `probed` + pod + ` .*liveness probe`}, Never: []string{`OOM`, `crash`, noAddress},
 }, {
 	Group: "bad-image", Workload: Workload{Link: "env"}, Commands: []string{setImage("deploy/bad-image", AbsentImage)},
-	Want: []string{`^OK`, `Pods .*cannot pull`}, Never: []string{`rollout undo`, `Why [^.]*pull`},
+	Want: []string{isFine, `Pods .*cannot pull`}, Never: []string{`rollout undo`, `Why [^.]*pull`},
 }, {
 	Group: "recreated", Causes: "imagePull rollout",
 	Workload: Workload{Link: "env", Recreate: true}, Commands: []string{setImage("deploy/recreated", AbsentImage)},
@@ -80,15 +80,15 @@ var failures = []Case{{
 }, {
 	Group: "drained", Causes: "podDeleted",
 	Commands: []string{"evict {pod}"},
-	Want:     []string{`^OK`, `drained` + pod + ` was deleted or evicted`}, Never: []string{`rollout`, `crash`, `grace period`},
+	Want:     []string{isFine, `drained` + pod + ` was deleted or evicted`}, Never: []string{`rollout`, `crash`, `grace period`},
 }, {
 	Group: "deleted", Causes: "podDeleted",
 	Commands: []string{"delete pod {pod} --wait=false"},
-	Want:     []string{`^OK`, `deleted` + pod + ` was deleted or evicted`}, Never: []string{`rollout`, `crash`, `grace period`},
+	Want:     []string{isFine, `deleted` + pod + ` was deleted or evicted`}, Never: []string{`rollout`, `crash`, `grace period`},
 }, {
 	Group: "killed", Causes: "podDeleted",
 	Workload: Workload{IgnoresTerm: true}, Commands: []string{"delete pod {pod} --wait=false"},
-	Want: []string{`^OK`, `killed` + pod + ` was deleted or evicted`, `grace period`}, Never: []string{`rollout`, `OOM`},
+	Want: []string{isFine, `killed` + pod + ` was deleted or evicted`, `grace period`}, Never: []string{`rollout`, `OOM`},
 }, {
 	Group: "pending", Causes: "unschedulable rollout",
 	Workload: Workload{Link: "annotation", Recreate: true}, Commands: []string{"set resources deploy/pending --requests cpu=64"},
@@ -112,11 +112,11 @@ var traps = []Case{{
 }, {
 	Group: "roll-a", Causes: "rollout",
 	Workload: Workload{Replicas: 2}, Commands: []string{"rollout restart deploy/roll-a"},
-	Want: []string{`^OK`, `deployment shop/roll-a`, `rollout of revision 2`}, Never: []string{`roll-b`},
+	Want: []string{isFine, `deployment shop/roll-a`, `rollout of revision 2`}, Never: []string{`roll-b`},
 }, {
 	Group: "roll-b", Causes: "rollout",
 	Workload: Workload{Replicas: 2}, Commands: []string{"rollout restart deploy/roll-b"},
-	Want: []string{`^OK`, `deployment shop/roll-b`, `rollout of revision 2`}, Never: []string{`roll-a`},
+	Want: []string{isFine, `deployment shop/roll-b`, `rollout of revision 2`}, Never: []string{`roll-a`},
 }, {
 	Group: "break-a", Causes: "crashed rollout",
 	Workload: Workload{Recreate: true}, Commands: []string{setImage("deploy/break-a", NewImage)},
@@ -151,7 +151,7 @@ var others = []Case{{
 }, {
 	Group: "autoscaled", Causes: "scaledDown",
 	Workload: Workload{Replicas: 2}, Commands: []string{"autoscale deploy/autoscaled --max 1"},
-	Want: []string{`^OK`, `autoscaler`, `from 2 to 1`},
+	Want: []string{isFine, `autoscaler`, `from 2 to 1`},
 }, {
 	Group: "retries", Message: "retry",
 	Want: []string{`retries` + pod, `Could not process retries \[0\] at offset`}, Never: []string{`crash`, noAddress},
@@ -165,3 +165,6 @@ var others = []Case{{
 	Commands: []string{`patch deploy/no-secret --type json -p [{"op":"add","path":"/spec/template/spec/containers/0/envFrom/-","value":{"secretRef":{"name":"db"}}}]`},
 	Want:     []string{`cannot start`, `secret "db" not found`, `--to-revision=1`},
 }}
+
+// isFine matches the answer about a group without a problem. A group that began on a backlog has a remark about that.
+const isFine = `^(OK|INFO .*had no committed offset)`

@@ -8,7 +8,7 @@ var Platform = []Case{{
 	Group: "tainted", Causes: "evicted",
 	Workload: Workload{FleesTaint: true, Protocol: kip848, Link: "env"},
 	Commands: []string{"taint node node maintenance:NoExecute", "wait --for delete pod -l app=tainted --field-selector spec.nodeName=node", "taint node node maintenance-"},
-	Want:     []string{`^OK`, `tainted` + pod + ` was evicted because its node has a NoExecute taint`}, Never: []string{`deleted or evicted`},
+	Want:     []string{isFine, `tainted` + pod + ` was evicted because its node has a NoExecute taint`}, Never: []string{`deleted or evicted`},
 }, {
 	Group: "lost-set", Causes: "nodeDown",
 	Workload: Workload{Kind: "StatefulSet", Replicas: 2, OnSpareNode: true, IsJava: true, Protocol: kip848}, Commands: []string{"power off"},
@@ -36,10 +36,10 @@ var Platform = []Case{{
 }, {
 	Group: "shipper", Workload: Workload{NativeSidecar: "log-shipper"},
 	Commands: []string{"exec {pod} -c log-shipper -- /busybox touch /scratch/fail"},
-	Want:     []string{`^OK`, `crash loop: log-shipper ended with exit code 1`}, Never: []string{`Why [^.]*(crash|exit)`},
+	Want:     []string{isFine, `crash loop: log-shipper ended with exit code 1`}, Never: []string{`Why [^.]*(crash|exit)`},
 }, {
 	Group: "unready", Workload: Workload{HTTPReadiness: true, Protocol: kip848}, Message: "unhealthy",
-	Want: []string{`^OK`, `has not been Ready since`, `consumer fails its readiness probe`}, Never: []string{`node that`},
+	Want: []string{isFine, `has not been Ready since`, `consumer fails its readiness probe`}, Never: []string{`node that`},
 }, {
 	Group: "argo-ref", Causes: "crashed rollout",
 	Workload: Workload{LendsTemplate: true, Link: "env", Protocol: kip848}, Commands: []string{setImage("deploy/argo-ref", NewImage)},
@@ -66,7 +66,7 @@ var Platform = []Case{{
 	Group: "resized", Causes: "restartedInPlace",
 	Workload: Workload{IsJava: true},
 	Commands: []string{`patch pod {pod} --subresource resize -p {"spec":{"containers":[{"name":"consumer","resources":{"limits":{"memory":"300Mi"}}}]}}`},
-	Want:     []string{`^OK`, `resized` + pod + ` was restarted for a resize`}, Never: []string{`deleted`, `exit code`},
+	Want:     []string{isFine, `resized` + pod + ` was restarted for a resize`}, Never: []string{`deleted`, `exit code`},
 }, {
 	Group: "pod-limit", Causes: "oomKilled",
 	Workload: Workload{HasPodLimit: true}, Message: "oom",

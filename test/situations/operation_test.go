@@ -233,7 +233,7 @@ func (s *testCluster) changes() []situation {
 				answer, err := s.Admin().AlterPartitionAssignments(s.t.Context(), to)
 				return errors.Join(err, answer.Error())
 			},
-			kafka: func(f facts) bool { return f.down == "3" }, status: []string{`Broker 3 (is|has been) down`, `moving-0 is being reassigned to a broker that is down`}, history: []string{`replicas of moving-0`},
+			kafka: func(f facts) bool { return f.down == "3" }, status: []string{`Broker 3 (is|has been) down`, `moving-0 is being reassigned to (unavailable broker 3|a broker that is down)`}, history: []string{`replicas of moving-0`},
 		},
 		{name: "the broker is back, and it ends", reproduce: func() error { return s.StartBroker(3) }, kafka: healthy, not: []string{"being reassigned"}},
 	}

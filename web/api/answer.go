@@ -195,6 +195,7 @@ func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 		a.State, a.What, a.NotSent = "ignored", name+" is ignored by a group rule.", lead.WhyNotSent()
 	case state == isInDoubt:
 		a.describeFinding(g, lead, date)
+		a.Also = append(a.Also, d.reservations()...)
 		return
 	case state == isPartlyChecked:
 		a.What = "No problem was found in " + name + ", but some checks could not run."

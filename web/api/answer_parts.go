@@ -97,6 +97,12 @@ type UncheckedCondition struct {
 	Reason string `json:"reason"`
 }
 
+// AddUnchecked adds a condition that could not be checked.
+func (d *Diagnosis) AddUnchecked(condition, reason string) {
+	d.Unchecked = append(d.Unchecked, shortanswer.Unchecked{Condition: condition, Reason: reason}.String())
+	d.UncheckedConditions = append(d.UncheckedConditions, UncheckedCondition{Condition: condition, Reason: reason})
+}
+
 // unchecked returns the parts of each unchecked condition, which an earlier release does not send.
 func (d *Diagnosis) unchecked() (all []shortanswer.Unchecked) {
 	for i, text := range d.Unchecked {

@@ -142,7 +142,11 @@ func (d *SubjectDiagnosis) SetAnswer(clock humanize.Clock) {
 		a.describeSubjectFinding(lead, clock)
 		a.Also = summarize(d.Diagnosis.Findings[1:])
 	case len(related) > 0 && !related[0].isRemark():
-		a.describeSubjectFinding(&related[0].Finding, clock)
+		f := &related[0].Finding
+		a.describeSubjectFinding(f, clock)
+		if f.Answer == nil { // a list of groups has only the summary, which names the cause, and the full texts
+			a.Why, a.shortWhy, a.Next, a.Command = "", "", humanize.Escape(f.instruction()), humanize.Escape(f.Command)
+		}
 		a.Also = append([]string{"This is reported under " + related[0].owner() + ". " + related[0].pointer()}, describeRelated(related[1:])...)
 	default:
 		a, earlier = d.calmAnswer(), d.Diagnosis.withoutSettling(earlier)

@@ -90,6 +90,9 @@ func (e *Explanation) qualifyByLog() {
 	default:
 		a.What += " The application's " + concern + "."
 	}
+	if e.leadsWithBackground() && e.ClientLog.Concern >= applog.OngoingErrors { // the errors matter more than where the group began
+		a.State, a.Next = "unknown", adviseOnConcern(e.ClientLog.Concern)
+	}
 	if a.Kind != "" || a.State == "deleted" { // neither reads as healthy
 		return
 	}
@@ -97,6 +100,11 @@ func (e *Explanation) qualifyByLog() {
 		a.State = "unknown"
 	}
 	a.Next = cmp.Or(a.Next, adviseOnConcern(e.ClientLog.Concern))
+}
+
+func (e *Explanation) leadsWithBackground() bool {
+	isLead := func(f api.Finding) bool { return f.Background && f.Kind == e.Answer.Kind }
+	return e.Answer.State == "info" && e.Diagnosis != nil && slices.ContainsFunc(e.Diagnosis.Findings, isLead)
 }
 
 func adviseOnConcern(c applog.Concern) string {

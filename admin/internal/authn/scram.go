@@ -37,6 +37,9 @@ var numberOf = map[string]int8{ScramSHA256: 1, ScramSHA512: 2}
 // minIterations is the minimum iteration count of a SCRAM credential (ScramMechanism.minIterations).
 const minIterations = 4096
 
+// maxScramMessage limits, in bytes, what an unauthenticated client can make the server parse and keep.
+const maxScramMessage = 4096
+
 // These are the client's messages. Kafka has no channel binding, and ignores the extensions that it does not know.
 var (
 	clientFirst = regexp.MustCompile(`^([ny],(?:a=[^,]+)?,)(n=((?:[^,=]|=2C|=3D)+),r=([^,]+)(?:,.*)?)$`)
@@ -49,6 +52,9 @@ func newScramExchange(mechanism string, credentials *image.ScramImage) *scramExc
 }
 
 func (x *scramExchange) next(message []byte) ([]byte, string, error) {
+	if len(message) > maxScramMessage {
+		return nil, "", errCredentials
+	}
 	if x.transcript == "" {
 		challenge, err := x.challenge(string(message))
 		return []byte(challenge), "", err

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/throttle"
 	"github.com/kraftside/kraftside/internal/kafka"
 	"github.com/kraftside/kraftside/web/api"
 	"github.com/kraftside/kraftside/whatif"
@@ -71,14 +72,27 @@ const removeThrottle = "first remove the throttle, or raise it and wait until th
 
 // heldBack returns the finding about a broker that a throttle has kept out of sync for long enough to show a trend, or nil.
 func (c *Cluster) heldBack(a whatif.Assumption) *findings.Finding {
+	if a.Kind != whatif.OutrunsThrottle || !c.lagsUnderThrottle(a.Broker) {
+		return nil
+	}
 	for i := range c.Findings {
 		f := &c.Findings[i]
-		isLasting := f.Kind == "replicaLagging" && f.Since != 0 && c.Now-f.Since >= testimony.TrendSpan
-		if a.Kind == whatif.OutrunsThrottle && isLasting && f.Subject.NodeID() == a.Broker {
+		isLasting := f.Since != 0 && c.Now-f.Since >= testimony.TrendSpan
+		if f.Kind == "replicaLagging" && f.Subject.NodeID() == a.Broker && isLasting {
 			return f
 		}
 	}
 	return nil
+}
+
+func (c *Cluster) lagsUnderThrottle(broker kafka.NodeID) bool {
+	for p := range c.Health.OutOfSync {
+		isLagging := slices.Contains(p.Replicas, broker) && !slices.Contains(p.Isr, broker)
+		if isLagging && throttle.Between(c.Configs, p.Topic, p.Number, p.Leader, broker) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 func controllerRelease(simulated *whatif.Plan) []check {

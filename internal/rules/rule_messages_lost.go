@@ -14,7 +14,7 @@ var _ = define(rule{
 	Manual: manual{
 		Meaning: "Kafka deleted messages before the group committed past them.",
 		Evidence: "The log start offset passed the committed offset. The finding becomes a warning 10 min after the group " +
-			"has resumed, and informational after an hour.",
+			"has resumed, unless retention is about to overtake it again. It becomes informational after an hour.",
 		Confirm:     "`kafka-get-offsets.sh --time earliest` returns a higher offset than the group's current offset.",
 		Fix:         "Recover the messages from their source. How to stop further loss depends on the [cause](root-causes.md).",
 		FalseAlarms: "A consumer may have processed the messages without committing them.",
@@ -57,8 +57,10 @@ func (d *diagnosis) isPastLoss(f *Finding) bool {
 		return false
 	case f.event != nil:
 		return d.now-d.tookEffect(f.event) > lag.LossQuietPeriod
+	case f.Kind == "messagesLost" && d.mayLoseMore():
+		return false
 	}
-	return d.lag != nil && d.lag.At-f.Until > lag.LossQuietPeriod && !d.mayLoseMore() // only a measurement shows that no more was lost
+	return d.lag != nil && d.lag.At-f.Until > lag.LossQuietPeriod // only a measurement shows that no more was lost
 }
 
 // mayLoseMore reports whether retention is about to overtake the group again. Kafka deletes whole segments, which may be far apart.

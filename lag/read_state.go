@@ -189,7 +189,8 @@ func (r *readState) describe(g *group) PartitionLag {
 		p.Transaction = r.stamp.transaction
 	}
 	if r.loss != nil {
-		if p.LastLoss = r.loss.last; r.overtaken() && r.loss.suspect.offset == r.committed {
+		p.LastLoss = r.loss.last
+		if r.overtaken() && r.loss.suspect.offset == r.committed {
 			p.OutOfRangeSince = r.loss.suspect.at
 		}
 	}

@@ -43,7 +43,8 @@ func (l *loss) add(in *log, from, now int64) {
 		}
 		l.noteTimestamps(in, now)
 	}
-	if l.until = (mark{now, in.start}); l.messages > 0 {
+	l.until = mark{now, in.start}
+	if l.messages > 0 {
 		l.last.Until = now
 	}
 }

@@ -12,7 +12,8 @@ func (g *group) isSteady() bool {
 	isConsuming := false
 	for i := range g.readStates {
 		r := &g.readStates[i]
-		if r.state != KeepsUp || r.loss != nil || r.share != nil || r.log.problem != "" || r.exceedsWatermark() {
+		isTroubled := r.loss != nil || r.log.problem != "" || r.exceedsWatermark()
+		if r.state != KeepsUp || r.share != nil || isTroubled {
 			return false
 		}
 		isConsuming = isConsuming || g.subscribes(r.log.Topic)

@@ -82,7 +82,8 @@ func (g *generator) degrade() {
 		wasUp := b.isUp
 		b.isUp = false
 		keepsMajority := c.hasMajority()
-		if b.isUp = wasUp; keepsMajority {
+		b.isUp = wasUp
+		if keepsMajority {
 			c.stop(broker)
 		}
 	case 2: // a follower falls behind, which a restart may or may not repair

@@ -84,14 +84,16 @@ func queryVerdict(t *testing.T, server http.Handler, changes []whatif.Change) (_
 	return response.Safety, body
 }
 
+// highestLevel maps a Kafka release to the highest metadata.version that it supports.
+var highestLevel = map[string]int{"3.7": 19, "4.2": 29, "4.3": 30}
+
 // metadataOf returns the records that describe a cluster.
 func metadataOf(c *modelCluster) (lines []string) {
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	list := func(ids []int) string { return strings.ReplaceAll(fmt.Sprint(ids), " ", ",") }
-	level := map[string]int{"3.7": 19, "4.2": 29, "4.3": 30}[c.release]
 	for i, b := range c.brokers {
 		add(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"fenced":%t,`+
-			`"features":[{"name":"metadata.version","minSupportedVersion":7,"maxSupportedVersion":%d}]}`, i+1, !b.isUp, level)
+			`"features":[{"name":"metadata.version","minSupportedVersion":7,"maxSupportedVersion":%d}]}`, i+1, !b.isUp, highestLevel[c.release])
 		add(`ConfigRecord {"resourceType":4,"resourceName":"%d","name":"follower.replication.throttled.rate","value":"1000"}`, i+1)
 	}
 	for i, t := range c.topics {
@@ -128,7 +130,8 @@ type modelReader struct {
 func (r modelReader) Sizes(_ context.Context, partitions []lag.Partition) (map[lag.Partition]int64, error) {
 	sizes := make(map[lag.Partition]int64)
 	for _, p := range partitions {
-		if sizes[p] = 0; !r.topics[p.Topic].isEmpty && !r.topics[p.Topic].isTiered {
+		sizes[p] = 0
+		if !r.topics[p.Topic].isEmpty && !r.topics[p.Topic].isTiered {
 			sizes[p] = 1 << 20
 		}
 	}

@@ -128,7 +128,10 @@ func (b *builder) endMove(begun *partitionChange, setsThrottle bool) *partitionC
 	}
 	for _, id := range without(without(c.replicas, c.removing), c.isr) {
 		isNew := slices.Contains(c.adding, id) || slices.Contains(begun.was.AddingReplicas, id)
-		if isNew && b.isUp(id) && (setsThrottle || !b.isThrottled(&c, id) || b.assume(OutrunsThrottle, id)) {
+		if !isNew || !b.isUp(id) {
+			continue
+		}
+		if setsThrottle || !b.isThrottled(&c, id) || b.assume(OutrunsThrottle, id) {
 			c.join(id)
 		}
 	}

@@ -53,7 +53,7 @@ func (w *outageTracker) remedy(l loss, image int, before, after *image.Partition
 	return r
 }
 
-// unblock returns what the reassignment of partition p needs, apart from the time to copy its new replicas. index is that of the plan
+// unblock returns what the reassignment of partition p needs, apart from the time to copy its new replicas. index identifies the plan
 // image that p comes from.
 func (w *outageTracker) unblock(index int, p *image.Partition) (_ remedy, isBlocked bool) {
 	awaited := w.plan.awaited(changeOf(image.Topic{}, 0, p))

@@ -59,7 +59,8 @@ func TestShorterRetentionNeedsAllPreconditions(t *testing.T) {
 		w.Run(20*time.Minute + 30*time.Second)
 		advise := func(topic string, scope pipeline.Scope) string {
 			view := *w.View()
-			if view.Scope = scope; scope == pipeline.Local {
+			view.Scope = scope
+			if scope == pipeline.Local {
 				view.Partitions = nil
 			}
 			d := NewChecker(&view, time.Now(), w.AppendOffsets, w.Tracker).commonFacts()

@@ -87,7 +87,8 @@ func TestDestructiveAdviceIsGated(t *testing.T) {
 			if err == nil && (entry.Name() == "node_modules" || entry.Name() == "testdata") {
 				return fs.SkipDir
 			}
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || isAboutPlans(path) || path == commands {
+			isSource := strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go")
+			if err != nil || !isSource || isAboutPlans(path) || path == commands {
 				return err
 			}
 			file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)

@@ -301,7 +301,8 @@ var credentialInvalid = &question{metadataLog, func(q *inquiry) fact {
 		f = f.noting(quote(failures[0]))
 	}
 	hasOwnFailures := slices.ContainsFunc(failures, q.isFromOwnHost)
-	if isInvalid := hasOwnFailures || !hasSHA256 && !hasSHA512; isInvalid && isOnlyUser && q.symptom == cannotJoin {
+	isInvalid := hasOwnFailures || !hasSHA256 && !hasSHA512
+	if isInvalid && isOnlyUser && q.symptom == cannotJoin {
 		return f
 	}
 	f.text = q.ask(credentialChanged).text

@@ -206,8 +206,9 @@ var limitLowered = &question{metadataLog, func(q *inquiry) fact {
 		if !isOurs {
 			continue
 		}
+		predatesGroup := c.at < q.createdAt() && !limitsConnections(c.Name)
 		switch host := q.blockedHost(c); {
-		case q.isInitial(c) || host == "" && (c.Name == hostOverrides || c.at < q.createdAt() && !limitsConnections(c.Name)):
+		case q.isInitial(c), host == "" && (c.Name == hostOverrides || predatesGroup):
 		case host != "" && q.symptom == cannotJoin:
 			return event("max.connections.per.ip.overrides allows no connection from its host "+humanize.Name(host),
 				"The setting changed "+ago(c.at)+", and no member has joined since.").forNow().noting("It affects only new connections.").

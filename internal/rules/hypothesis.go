@@ -151,7 +151,10 @@ func (q *inquiry) judgeAll() []judgment {
 	q.recallIncident(all)
 	rank(all, func(a, b judgment) int {
 		if a.hasLed != b.hasLed && max(a.fit, b.fit) < reportedWithDoubt {
-			return map[bool]int{true: -1, false: 1}[a.hasLed]
+			if a.hasLed {
+				return -1
+			}
+			return 1
 		}
 		if a.fit == reportedWithDoubt && b.fit == reportedWithDoubt {
 			return a.depth(false) - b.depth(false)
@@ -354,7 +357,8 @@ func betterCauses(all []judgment) (names []string) {
 	}
 	for i := range all {
 		j := &all[i]
-		if j.isUncontradicted() && (lead == nil || !lead.isProven && !isInApplication[j.Name] && position(j) < position(lead)) {
+		outranksLead := lead != nil && !lead.isProven && !isInApplication[j.Name] && position(j) < position(lead)
+		if j.isUncontradicted() && (lead == nil || outranksLead) {
 			names = append(names, j.Name)
 		}
 	}

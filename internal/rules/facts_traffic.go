@@ -156,6 +156,9 @@ func (d *diagnosis) judgeShift(p *trafficProblem) bool {
 	case baseline.Surged:
 		p.kind = trafficSurged
 	case baseline.Narrowed:
+		if mayHoldState(p.Topic) { // its partitions follow an application's tasks, not the keys of any producer
+			return false
+		}
 		p.kind = partitionsIdle
 	}
 	return shift.Lasts()

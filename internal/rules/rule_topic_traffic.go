@@ -73,6 +73,7 @@ var _ = define(rule{
 		Confirm:  "Run `kafka-get-offsets.sh` twice, and check which partitions have not grown.",
 		Fix: "Check whether the producers' message keys have changed, and whether the producers can reach the leaders " +
 			"of the idle partitions.",
+		Limits: "A framework's internal topics, such as changelogs, are not checked. Their partitions go idle with the application's tasks.",
 	},
 })
 

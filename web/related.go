@@ -13,15 +13,11 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// addGroupProblems adds the groups' problems that concern a topic or the cluster to its diagnosis. Only a group's owner diagnoses it,
-// so this queries the peers as /v1/groups does. A broker needs no such query, because a group's finding can name a broker only through
-// a finding about that broker.
+// addGroupProblems adds the groups' problems that concern another subject to its diagnosis. Only a group's owner diagnoses it,
+// so this queries the peers as /v1/groups does.
 func (s *Server) addGroupProblems(r *http.Request, id subject.ID, d *api.SubjectDiagnosis) error {
 	q := url.Values{"severity": {"critical,warning"}, "limit": {strconv.Itoa(maxLimit)}}
-	switch id.Kind {
-	case subject.Broker:
-		return nil
-	case subject.Topic:
+	if id.Kind == subject.Topic {
 		q.Set("topic", id.Name)
 	}
 	p, err := parsePage(q)
@@ -36,7 +32,8 @@ func (s *Server) addGroupProblems(r *http.Request, id subject.ID, d *api.Subject
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(list.Missing, func(m api.Missing) bool { return !m.Covered }) {
+	// A group's owner that blames a broker also tells the other sidecars, so this query only closes the gap until they have heard.
+	if id.Kind != subject.Broker && slices.ContainsFunc(list.Missing, func(m api.Missing) bool { return !m.Covered }) {
 		d.Diagnosis.AddUnchecked("the problems of consumer groups", "a sidecar that owns some groups is missing")
 	}
 	for _, encoded := range list.groups {

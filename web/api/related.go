@@ -52,18 +52,27 @@ func (f *RelatedFinding) pointer() string {
 }
 
 // AddGroup adds a group's problems that concern the subject to [Diagnosis.Related]. A problem concerns the
-// topics of its partitions, and the cluster if the fault lies there. Call [SubjectDiagnosis.SetAnswer] afterward.
+// topics of its partitions, the broker that explains it, and the cluster if the fault lies there.
+// Call [SubjectDiagnosis.SetAnswer] afterward.
 func (d *SubjectDiagnosis) AddGroup(group string, of *Diagnosis) {
 	id, related := d.Subject.id(), d.Diagnosis.Related
 	for _, f := range of.Findings {
-		concerns := id.Kind == subject.Topic && len(f.Partitions[id.Name]) > 0 ||
-			id.Kind == subject.Cluster && f.Place == string(rootcause.InCluster)
-		if concerns && f.Severity != string(findings.Info) {
+		if f.concerns(id) && f.Severity != string(findings.Info) {
 			related = append(related, RelatedFinding{group, f})
 		}
 	}
 	sorting.StableFunc(related, mostRelevantFirst)
 	d.Diagnosis.Related = related[:min(len(related), maxRelated)]
+}
+
+func (f *Finding) concerns(id subject.ID) bool {
+	switch id.Kind {
+	case subject.Topic:
+		return len(f.Partitions[id.Name]) > 0
+	case subject.Broker:
+		return f.ExplainedBy != nil && f.ExplainedBy.Subject.id() == id
+	}
+	return f.Place == string(rootcause.InCluster)
 }
 
 func mostRelevantFirst(a, b RelatedFinding) int {

@@ -248,6 +248,10 @@ func TestSafety(t *testing.T) {
 			plan: move, verdict: "safe",
 			records: []string{`PartitionChangeRecord {"topicId":"$1","partitionId":0,"replicas":[1,2,4,3],"isr":[1,3],"addingReplicas":[2,4],"removingReplicas":[3]}`},
 		},
+		"a move that stops waiting for an earlier one": {
+			plan: reassigning("2,4", "0"), verdict: "unknown", reason: "has finished copying to broker 2",
+			records: append(controller(19), `PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[1,3],"addingReplicas":[2]}`),
+		},
 		"undoing a move by another one": {
 			plan: reassigning("1,2,3", "0"), verdict: "unknown", reason: "is blocked",
 			records: append(controller(30),

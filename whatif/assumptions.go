@@ -19,6 +19,9 @@ const (
 	OutrunsThrottle AssumptionKind = iota
 	// RestartRepairs assumes that a replica catches up after a restart, although it was out of sync, or its broker was down.
 	RestartRepairs
+	// FinishesFirst assumes that a replica which a replaced reassignment was adding catches up before the new one completes, although
+	// the controller no longer lists it as being added.
+	FinishesFirst
 	// ElectsCleanly assumes Kafka's default for unclean.leader.election.enable, which no controller has reported.
 	ElectsCleanly
 )

@@ -127,8 +127,9 @@ func (b *builder) endMove(begun *partitionChange, setsThrottle bool) *partitionC
 		return &c
 	}
 	for _, id := range without(without(c.replicas, c.removing), c.isr) {
-		isNew := slices.Contains(c.adding, id) || slices.Contains(begun.was.AddingReplicas, id)
-		if !isNew || !b.isUp(id) {
+		isAdded, wasAdded := slices.Contains(c.adding, id), slices.Contains(begun.was.AddingReplicas, id)
+		isCopying := b.isUp(id) && (isAdded || wasAdded && b.assume(FinishesFirst, id))
+		if !isCopying {
 			continue
 		}
 		if setsThrottle || !b.isThrottled(&c, id) || b.assume(OutrunsThrottle, id) {

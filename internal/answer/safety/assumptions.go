@@ -42,7 +42,7 @@ func (c *Cluster) assumptions(simulated *whatif.Plan, p plan) []check {
 			"not repair. %s", f.Subject.NodeID(), humanize.Seconds(c.Now-f.Since), found[0].Text), removeThrottle)}
 	}
 	var doubts, advice []string
-	for _, kind := range []whatif.AssumptionKind{whatif.OutrunsThrottle, whatif.RestartRepairs, whatif.ElectsCleanly} {
+	for _, kind := range []whatif.AssumptionKind{whatif.OutrunsThrottle, whatif.RestartRepairs, whatif.FinishesFirst, whatif.ElectsCleanly} {
 		var brokers []kafka.NodeID
 		for _, a := range simulated.Assumptions() {
 			if a.Kind == kind {
@@ -64,6 +64,9 @@ func describeAssumption(kind whatif.AssumptionKind, ids ...kafka.NodeID) (doubt,
 		return "a replication throttle may keep " + brokers + " from catching up", removeThrottle
 	case whatif.RestartRepairs:
 		return "a restart may not bring " + brokers + " back in sync", "check each step separately, once the previous one is done"
+	case whatif.FinishesFirst:
+		return "the reassignment may complete before the one in progress has finished copying to " + brokers,
+			"first wait until the reassignment in progress has finished"
 	}
 	return "unclean leader election may be enabled, and would elect " + brokers, "check unclean.leader.election.enable on the controllers"
 }

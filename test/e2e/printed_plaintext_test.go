@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// testPlaintext runs the command that explain prints for a retired group, which must work without a properties file. The answer comes
-// from a sidecar, and from a one-shot query.
+// testPlaintext runs the command that explain prints for a leftover throttle, which must work without a properties file. The answer
+// comes from a sidecar, and from a one-shot query.
 func (s *commandStage) testPlaintext(t *testing.T) {
 	p := build(t)
 	sidecar := p.start(t, s.ControllerBootstrap(), s.Bootstrap(), t.TempDir())
@@ -24,16 +23,19 @@ func (s *commandStage) testPlaintext(t *testing.T) {
 		return err
 	})
 	sources := map[string][]string{"sidecar": {"--server", address}, "one-shot": {"--bootstrap-server", s.Bootstrap()[0]}}
-	for id := range sources {
-		s.joinGroup(t, groups.Classic, id)()
-		s.setOffsets(t, kafkacmd.Group{ID: id})
-	}
-	for id, flags := range sources {
-		t.Run(id, func(t *testing.T) {
+	const throttled = "leader.replication.throttled.replicas"
+	rate := kafkacmd.Entity{Type: "brokers", Name: new("1")}
+	s.do(t, kafkacmd.SetConfig("leader.replication.throttled.rate", "1000000", rate))
+	defer s.do(t, kafkacmd.SetConfig("leader.replication.throttled.rate", "", rate))
+	for source, flags := range sources {
+		t.Run(source, func(t *testing.T) {
+			replicas := func() string { return s.dynamicConfig(t, kmsg.ConfigResourceTypeTopic, "orders", throttled) }
+			s.do(t, kafkacmd.SetConfig(throttled, "0:1", kafkacmd.Entity{Type: "topics", Name: new("orders")}))
+			awaitEqual(t, "0:1", replicas)
 			var line string
 			eventually(t, "explain prints a command", func() error {
 				var got struct{ Diagnosis api.Diagnosis }
-				if err := p.decode(t, &got, append([]string{"explain", id}, flags...)...); err != nil {
+				if err := p.decode(t, &got, append([]string{"explain", "--cluster"}, flags...)...); err != nil {
 					return err
 				}
 				for _, f := range got.Diagnosis.Findings {
@@ -43,9 +45,8 @@ func (s *commandStage) testPlaintext(t *testing.T) {
 				}
 				return fmt.Errorf("the diagnosis is %+v", got.Diagnosis)
 			})
-			require.Contains(t, s.listGroups(t), id)
 			s.Run(t, line)
-			require.NotContains(t, s.listGroups(t), id)
+			awaitEqual(t, "", replicas)
 		})
 	}
 }

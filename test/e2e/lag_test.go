@@ -307,6 +307,7 @@ func (s *lagStage) losses(t *testing.T) func(*testing.T) {
 		p := s.open(t, "KraftsideMessagesLost")
 		p.awaitGauge(t, "kraftside_group_lost_messages", `group="losing"`, 0, true)
 		p.kraftside(p.take("kraftside groups GROUP", "GROUP", "losing"), "DELETED: Kafka deleted 2 messages")
+		p.kraftside(p.take("kraftside explain GROUP", "GROUP", "losing"), "Kafka deleted (at least )?2 messages")
 		p.close()
 
 		p = s.open(t, "KraftsideMessagesAtRisk")

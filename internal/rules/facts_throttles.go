@@ -12,7 +12,7 @@ var throttleSides = []throttle.Side{throttle.Follower, throttle.Leader}
 
 // throttleOf returns the lowest rate that limits a replica, in bytes per second, or 0.
 func (d *diagnosis) throttleOf(r *replica) int64 {
-	return lowerRate(throttle.Leader.On(d.configs, r.topic, r.number, r.Leader), throttle.Follower.On(d.configs, r.topic, r.number, r.Follower))
+	return throttle.Between(d.configs, r.topic, r.number, r.Leader, r.Follower)
 }
 
 // lowerRate returns the lower of two rates, of which 0 means no limit.

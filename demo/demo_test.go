@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/evidence/recording"
 	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
@@ -39,7 +39,7 @@ func open(t *testing.T) *Recording {
 func play(t *testing.T, r *Recording, o Options) (Summary, string) {
 	var text bytes.Buffer
 	if o.Out == nil {
-		o.Out = &cli.Output{}
+		o.Out = &display.Output{}
 	}
 	o.Out.Out = &text
 	p, err := New(r, o)

@@ -22,8 +22,8 @@ import (
 	"github.com/kraftside/kraftside/image/loader"
 	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
-	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/evidence/recording"
+	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/process/pause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -34,7 +34,7 @@ import (
 // Options configure a Player.
 type Options struct {
 	// Out receives a line for each step of the scenario as it is played, and finally the Summary. It may be nil.
-	Out *cli.Output
+	Out *display.Output
 	// Speed is the playback speed relative to real time. At 0, the player waits for Pause after each line instead.
 	Speed float64
 	Pause time.Duration

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"archive/zip"
 	"bufio"
 	"bytes"
 	"context"
@@ -14,6 +15,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -32,7 +34,6 @@ import (
 	"github.com/kraftside/kraftside/lag/lagtest"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/test/surface"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -180,7 +181,11 @@ func serveChecked(tb testing.TB, h http.Handler, r *http.Request) *httptest.Resp
 
 // recordedServer returns a server for the logs of a real cluster with all four group types.
 func recordedServer(t *testing.T) *Server {
-	dir := surface.Recording(t)
+	archive, err := zip.OpenReader("testdata/recording.zip")
+	require.NoError(t, err)
+	defer archive.Close()
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, archive))
 	p, err := pipeline.New(pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All, ClusterID: "UKuOxnYsTdq8vPmNqJxjlQ"})
 	require.NoError(t, err)
 	partitions, err := filepath.Glob(filepath.Join(dir, "__consumer_offsets-*"))

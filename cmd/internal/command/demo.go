@@ -12,7 +12,6 @@ import (
 
 	"github.com/kraftside/kraftside/cmd/internal/cli"
 	"github.com/kraftside/kraftside/demo"
-	compat "github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/output/display"
 	"github.com/kraftside/kraftside/internal/process/config"
 	"github.com/kraftside/kraftside/telemetry"
@@ -99,7 +98,7 @@ func runDemo(ctx context.Context, out *display.Output, flags demoFlags) (err err
 	}
 	o := demo.Options{Speed: flags.speed, Until: flags.until}
 	if out.Wide() || out.IsText() && flags.speed > 0 { // a slow replay must show its progress
-		o.Out = (*compat.Output)(out)
+		o.Out = out
 	}
 	player, err := demo.New(recorded, o)
 	if err != nil {

@@ -25,8 +25,7 @@ var (
 
 const sixGroupsRecording = "../../../test/recorded/testdata/six-groups.zip"
 
-// simArchives lists the glob patterns of the cluster recordings. It omits test/surface/testdata/recording.zip, which is
-// an earlier recording of the six groups.
+// simArchives lists the glob patterns of the cluster recordings.
 var simArchives = []string{sixGroupsRecording, "testdata/reports.zip", "testdata/recordings/*.zip"}
 
 // TestSimulation replays recordings of real clusters through the whole pipeline, and calls every read-only

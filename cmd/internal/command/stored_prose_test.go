@@ -49,7 +49,7 @@ func TestStoredProseExemption(t *testing.T) {
 }
 
 // TestStoredFreezesNoSentence checks that the wording of released responses is free to change, by rewording every
-// sentence in them. It fails if a text field is not listed in test/surface/prose.go.
+// sentence in them. It fails if a text field is not listed in stored_text_fields_test.go.
 func TestStoredFreezesNoSentence(t *testing.T) {
 	eachReleased(t, func(t *testing.T, commit string) {
 		for _, was := range readAnswers(t, commit) {

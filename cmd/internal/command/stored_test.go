@@ -28,7 +28,6 @@ import (
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
-	"github.com/kraftside/kraftside/test/surface"
 	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -329,7 +328,7 @@ func (s *storedSidecar) run(line string) []byte {
 // lost lists the values under path that were present in a released response but are now missing or different. An object
 // may gain fields, but a list must keep its length. Human-readable text only has to be present.
 func lost(path string, was, is any) (differences []string) {
-	if surface.IsProse(path, was) && surface.IsProse(path, is) && reflect.TypeOf(was) == reflect.TypeOf(is) {
+	if isProse(path, was) && isProse(path, is) && reflect.TypeOf(was) == reflect.TypeOf(is) {
 		return nil
 	}
 	switch was := was.(type) {

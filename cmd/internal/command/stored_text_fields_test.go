@@ -1,4 +1,4 @@
-package surface
+package command
 
 import (
 	"regexp"
@@ -153,9 +153,9 @@ const tombstone = "tombstone"
 
 var listIndex = regexp.MustCompile(`\[\d+\]`)
 
-// IsProse reports whether value, found at a jq-style path such as ".causes[0].summary", is human-readable text that
+// isProse reports whether value, found at a jq-style path such as ".causes[0].summary", is human-readable text that
 // may be reworded: a non-empty string, or a non-empty list of them, at one of prosePaths.
-func IsProse(path string, value any) bool {
+func isProse(path string, value any) bool {
 	path = " " + strings.TrimSuffix(listIndex.ReplaceAllString(path, "[]"), "[]")
 	return isText(value) && slices.ContainsFunc(prosePaths, func(end string) bool { return strings.HasSuffix(path, end) })
 }

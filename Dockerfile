@@ -9,7 +9,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH \
-    go build -trimpath -tags grpcnotrace,beside -ldflags "-s -w -buildid=" -o / ./cmd/kraftside ./cmd/kraftside-run
+    go build -trimpath -tags grpcnotrace,beside -ldflags "-s -w -buildid=" -o / ./cmd/kraftside ./cmd/sidecar
 RUN mkdir /state /empty
 
 FROM scratch
@@ -17,7 +17,7 @@ COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certifica
 COPY --from=build --chown=65532:65532 --chmod=750 /state /var/lib/kraftside
 COPY --from=build --chmod=1777 /empty /tmp
 COPY --from=build /kraftside /kraftside
-COPY --from=build /kraftside-run /kraftside-run
+COPY --from=build /sidecar /kraftside-run
 LABEL org.opencontainers.image.title="kraftside" \
       org.opencontainers.image.description="Diagnoses Apache Kafka brokers, topics and consumer groups" \
       org.opencontainers.image.licenses="Apache-2.0" \

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // ChangeKind identifies the type of a Change.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 

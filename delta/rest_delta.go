@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 

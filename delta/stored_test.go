@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 	"github.com/kraftside/kraftside/metadatalog/record"
-	"github.com/kraftside/kraftside/test/fields"
+	"github.com/kraftside/kraftside/test/harness/fields"
 )
 
 // notKept lists the record fields that an image does not retain.

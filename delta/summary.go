@@ -3,7 +3,7 @@ package delta
 import (
 	"strconv"
 
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // Summary returns a human-readable description of the change. It contains text from the log, so the caller must escape

@@ -7,9 +7,9 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // AnomalyKind is the reason that Kafka would refuse to replay a record. The values are persisted and must not change.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
 // packer copies integer slices into one backing array, so that an assignment is only two heap objects regardless of its

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // classicGroup is the state of a classic group. Each GroupMetadata record (type 2) is a full snapshot that replaces the

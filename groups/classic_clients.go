@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Kafka Connect and Kafka Streams embed data in the classic protocol that explains why they rebalance. As with

@@ -1,6 +1,6 @@
 package groups
 
-import "github.com/kraftside/kraftside/internal/facts/clients"
+import "github.com/kraftside/kraftside/internal/protocol/clients"
 
 // Clients returns the properties of the group and of the given members that reveal their client library. The result has
 // an internal type, and is meant only for kraftside's own packages.

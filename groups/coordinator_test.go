@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/groups/record/recordtest"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // coordinator simulates Kafka's group coordinator for one partition. For each operation, it writes the same sequence of

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Freeze returns an immutable snapshot of a group, or nil if the group does not exist. The snapshot is cached until the

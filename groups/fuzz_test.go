@@ -3,9 +3,9 @@ package groups
 import (
 	"testing"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordgen/vectors"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/recordgen/vectors"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // The input of FuzzReplay encodes a log as a sequence of one-byte opcodes, each followed by its operands.

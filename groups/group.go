@@ -3,7 +3,7 @@ package groups
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Type is the type of a group.

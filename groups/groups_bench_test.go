@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/groups/record/recordtest"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // bigGroup returns the records of a consumer group rebalance with n members, each of which subscribes to 100 topics and

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // This file holds the logic shared by consumer, share and streams groups (Kafka's ModernGroup and StreamsGroup). Each

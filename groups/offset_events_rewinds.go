@@ -3,7 +3,7 @@ package groups
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // A member's commit that is lower than the previous one does not prove that messages are read again: a delayed commit

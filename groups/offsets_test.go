@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/groups/record/recordtest"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // offsetModel is a map-based reference implementation of Kafka's OffsetMetadataManager.

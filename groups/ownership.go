@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // ownership maps each partition to the consumer group members that own it. A member owns a partition that is assigned

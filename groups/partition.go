@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // PartitionFor returns the __consumer_offsets partition that holds a group. n must be positive, and is the topic's

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // ErrBadRow means that the rows are corrupt or do not all come from one shard.

@@ -1,6 +1,6 @@
 package groups
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // RowKind identifies what a row stores, which determines the format of its key.
 type RowKind uint8

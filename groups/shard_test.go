@@ -13,7 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/groups/record/recordtest"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // The expected values come from Java's String.hashCode. The last string is known to hash to Integer.MIN_VALUE.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/groups/record/recordtest"
-	"github.com/kraftside/kraftside/test/fields"
+	"github.com/kraftside/kraftside/test/harness/fields"
 )
 
 // notKept lists the record fields that a shard does not retain.

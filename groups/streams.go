@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
 // This file replays streams group records, types 17 and 19 to 23 (KIP-1071). A nil value is a tombstone.

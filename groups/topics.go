@@ -3,7 +3,7 @@ package groups
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // topicGroups is the set of groups that subscribe to a topic.

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
 // rowUnreadable stores the latest record of a key if that record is from a newer Kafka version. A release that can decode the

@@ -1,6 +1,6 @@
 package image
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // Builder builds a new image from a base image, which it does not modify. It is intended only for package delta, which
 // implements the replay rules on top of it. A Builder is not safe for concurrent use, but several builders may share a

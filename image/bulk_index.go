@@ -1,6 +1,6 @@
 package image
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // bulkIndex indexes topics while an image is built from scratch, as during a snapshot load. Each insertion into a trie
 // causes several scattered memory accesses, whereas an insertion into a flat table needs only one. The tries are built

@@ -1,6 +1,6 @@
 package image
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // chunkRows is the number of consecutive partition numbers that one chunk covers: 0–255, 256–511 and so on. Changing a
 // partition copies its chunk.

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // ClusterImage holds the broker and controller registrations. It is immutable once published.

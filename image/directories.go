@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // dirSlot is a compact reference to a log directory. It is either an index into the broker's list of known directories

@@ -3,7 +3,7 @@ package image
 import (
 	"encoding/binary"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 

@@ -9,7 +9,7 @@ package image
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Provenance is the log position that an image corresponds to.

@@ -1,6 +1,6 @@
 package image
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // packed holds the fields of a partition's row, independent of their encoded widths.
 //

@@ -3,7 +3,7 @@ package image
 import (
 	"encoding/binary"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Config returns the config that k identifies, without its value. It returns false if k is not a config key.

@@ -3,7 +3,7 @@ package image
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // These are the leader recovery states of a partition (org.apache.kafka.metadata.LeaderRecoveryState).

@@ -1,6 +1,6 @@
 package image
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // Almost all changes in a running cluster are ISR and leader changes, and stopping a broker produces some ten thousand
 // of them in a burst. They affect only the first bytes of a row, so this file patches them directly into a copy of the

@@ -1,6 +1,6 @@
 package image
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // Replicas iterates over the replica lists of partitions 0, 1, 2 and so on, stopping at the first missing partition.
 type Replicas struct {

@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // AclsImage holds the access control entries. It is immutable once published.

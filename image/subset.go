@@ -1,6 +1,6 @@
 package image
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // These constants give the limits of the one-byte codes for ordered subsets of a partition's replicas. An ISR, ELR or
 // last known ELR is almost always such a subset. Four replicas have 65 ordered subsets, so one byte represents both the

@@ -3,7 +3,7 @@ package image
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 

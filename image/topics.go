@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // TopicsImage holds all topics of a cluster and their partitions. It is immutable once published and safe for

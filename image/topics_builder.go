@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // MaxPartitions is the exclusive upper bound on partition numbers. It keeps a corrupt record from inflating an image.

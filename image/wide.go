@@ -3,7 +3,7 @@ package image
 import (
 	"encoding/binary"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // appendWide appends the wide encoding of p to b. The wide encoding is used for partitions that fit no row layout, such

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/kraftside/kraftside/internal/connection/backpressure"
+	"github.com/kraftside/kraftside/internal/requests/backpressure"
 )
 
 // requestTimeout is the time allowed for a controller to accept a connection, or to respond once the long-poll wait has

@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/connection/backpressure"
-	"github.com/kraftside/kraftside/internal/connection/refusal"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/requests/backpressure"
+	"github.com/kraftside/kraftside/internal/requests/refusal"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Bound reports how much of an on-disk log is committed (invariant 1). The directory alone cannot show this: its last

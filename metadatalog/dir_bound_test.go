@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/test/harness/await"
 )
 
 const testCluster = "a-cluster"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/evidence/logdir"
-	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/protocol/logdir"
+	"github.com/kraftside/kraftside/internal/protocol/logdir/logdirtest"
 )
 
 // fourSegments writes one record per segment, and snapshots that end at offsets 1, 2 and 3. It returns their paths.

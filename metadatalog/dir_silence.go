@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/connection/inflight"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/requests/inflight"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 const (

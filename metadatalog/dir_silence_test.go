@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 )
 
 // An idle log counts as up to date only if the quorum confirms it.

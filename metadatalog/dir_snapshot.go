@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/kraftside/kraftside/internal/evidence/logdir"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/protocol/logdir"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // errGap means that there is a gap between the available snapshots and the log start offset.

@@ -15,10 +15,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/evidence/logdir"
-	"github.com/kraftside/kraftside/internal/evidence/logdir/logdirtest"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/logdir"
+	"github.com/kraftside/kraftside/internal/protocol/logdir/logdirtest"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // recorder is a Sink that records each call as a line of text.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/kraftside/kraftside/internal/connection/refusal"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/requests/refusal"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // errEmptyResponse means that a response does not contain the metadata partition.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // ReadFile delivers one metadata log file, either a segment or a snapshot, to sink. A snapshot must have its original

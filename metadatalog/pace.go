@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // These constants limit the load on the controllers, which together receive at most 10 requests and 5 connections in

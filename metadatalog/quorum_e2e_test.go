@@ -18,12 +18,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
-	"github.com/kraftside/kraftside/test/await"
-	"github.com/kraftside/kraftside/test/jvm"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/await"
+	"github.com/kraftside/kraftside/test/harness/jvm"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // TestRealQuorum runs against real quorums of Kafka 3.x, 4.0 and the newest version. One observer must read exactly

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 

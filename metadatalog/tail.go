@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // maxPending limits the bytes buffered beyond the high watermark. An active controller stops accepting changes long

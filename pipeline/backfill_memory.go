@@ -3,9 +3,9 @@ package pipeline
 import (
 	"maps"
 
-	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 )
 
 // memoryInventory describes the baselines and incidents that a sidecar has in one __consumer_offsets partition.

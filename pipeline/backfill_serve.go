@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/rebalance"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	grouprecord "github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/rebalance"
 )

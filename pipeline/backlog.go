@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // backlog tracks how old the unread records of a loaded __consumer_offsets partition may be. One fetch returns at most one

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 )
 
 // These are the names of the store rows that hold baselines and incidents. The first two are prefixes.

@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	grouprecord "github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/answer/incident"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // runHourly appends three hourly runs of group g, opens an incident for it, and records its lag.

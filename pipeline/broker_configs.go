@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/brokerconfig"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // brokerModel is the key prefix of the rows that hold the configuration reported by brokers. A sidecar that starts

@@ -7,8 +7,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/brokerconfig"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // A broker's reported configuration is kept while the broker is registered, even across a restart or a failed query.

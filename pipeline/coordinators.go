@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // coordinator is the leadership state of a __consumer_offsets partition.

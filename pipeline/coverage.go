@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 )
 
 // horizonsModel is the name of the store row that holds the horizons.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/store/storetest"
-	"github.com/kraftside/kraftside/test/sampling"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // TestDiskFailsAnywhere fails each disk operation in turn, once or permanently, at startup, mid-run and after a

@@ -9,11 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 	"github.com/kraftside/kraftside/topichash"
-	"github.com/kraftside/kraftside/web/webtest"
 )
 
 // threePartitions returns a test cluster as seen by the sidecar of broker 1, which leads partitions 0 and 1 and follows

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	grouprecord "github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // BenchmarkRollingRestart restarts three brokers that host 100,000 subscribed topics of one partition each. It reports

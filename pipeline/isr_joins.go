@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // isrJoins records when each in-sync replica of each __consumer_offsets partition joined the ISR. The time is zero for

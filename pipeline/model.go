@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 )
 
 // These are the key prefixes of the store rows that record which topic hashes the coordinators may have cached. The

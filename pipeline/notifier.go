@@ -3,7 +3,7 @@ package pipeline
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/rebalance"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	grouprecord "github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
 )

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/fault"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // A panic can interrupt the writer between any two updates, so nothing in the state is trusted afterwards. The

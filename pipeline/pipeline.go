@@ -36,14 +36,14 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/delta"
-	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image/loader"
-	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
-	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
-	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/logs/brokerlog"
+	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/internal/text/kafkacmd"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"
 )
@@ -75,8 +75,8 @@ type Options struct {
 	BrokerLog *brokerlog.Log
 	// Watches is set for a process that keeps diagnosing the cluster: see View.WatchedSince.
 	Watches bool
-	// Testimony becomes View.Testimony. It may be nil.
-	Testimony *testimony.Registry
+	// Readings becomes View.Readings. It may be nil.
+	Readings *readings.Registry
 	// Traffic becomes View.Traffic, and is stored. It may be nil.
 	Traffic *traffic.Registry
 	// Connection becomes View.Connection. The pipeline does not use it either.

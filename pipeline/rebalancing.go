@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Rebalancing is the coordinator's report on a classic group whose next generation is not complete yet. The offsets

@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/web/webtest"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
 func TestInitialReplayNotifiesNobody(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Replication holds the times at which a __consumer_offsets partition could not replicate its writes. Its coordinator then

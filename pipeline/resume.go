@@ -3,8 +3,8 @@ package pipeline
 import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/evidence/pollreport"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/pollreport"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // resume returns the position from which a source must read a partition. A partition that is not in memory is loaded

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/store"

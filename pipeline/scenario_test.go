@@ -7,11 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	grouprecord "github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
-	"github.com/kraftside/kraftside/test/simquorum"
+	"github.com/kraftside/kraftside/test/replay/simquorum"
 )
 
 // scenario holds a cluster's metadata log and __consumer_offsets records, in the order in which a sidecar that never

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image/loader"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 

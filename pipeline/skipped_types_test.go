@@ -7,10 +7,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/image/loader"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
-	"github.com/kraftside/kraftside/test/simquorum"
+	"github.com/kraftside/kraftside/test/replay/simquorum"
 )
 
 func unknownRecord(id byte) []byte { return []byte{1, id, 0} }

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/topichash"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/evidence/pollreport"
+	"github.com/kraftside/kraftside/internal/replay/pollreport"
 )
 
 // TopicMayBeHidden reports whether a topic that the image lacks may nevertheless exist. Polled metadata omits the topics

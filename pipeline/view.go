@@ -11,25 +11,25 @@ import (
 
 	"github.com/benbjohnson/immutable"
 
-	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/answer/incident"
-	"github.com/kraftside/kraftside/internal/answer/kafkacmd"
-	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
-	"github.com/kraftside/kraftside/internal/evidence/connect"
-	"github.com/kraftside/kraftside/internal/evidence/pollreport"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/facts/connect"
 	"github.com/kraftside/kraftside/internal/facts/isrshrink"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
+	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/storm"
-	"github.com/kraftside/kraftside/internal/facts/testimony"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/logs/brokerlog"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/internal/replay/pollreport"
+	"github.com/kraftside/kraftside/internal/text/kafkacmd"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
 	"github.com/kraftside/kraftside/rebalance"
@@ -81,8 +81,8 @@ type View struct {
 	Connectors *connect.Statuses
 	// BrokerLog holds the events of the broker's application log. It keeps changing too, and is nil if that log is not read.
 	BrokerLog *brokerlog.Log
-	// Testimony holds what the sidecars have read about the brokers beyond the metadata. It keeps changing too, and may be nil.
-	Testimony *testimony.Registry
+	// Readings holds what the sidecars have read about the brokers beyond the metadata. It keeps changing too, and may be nil.
+	Readings *readings.Registry
 	// Traffic holds the write rates and the baselines of the topics. It keeps changing too, and is nil if they are not watched.
 	Traffic *traffic.Registry
 	// ClientFacts is what one request has supplied about a group's application. It is nil in a published view.
@@ -184,7 +184,7 @@ func (s *state) newView() *View {
 		LagArchive:   s.lagArchive,
 		Connectors:   s.connectors,
 		BrokerLog:    s.BrokerLog,
-		Testimony:    s.Testimony,
+		Readings:     s.Readings,
 		Traffic:      s.Traffic,
 		Connection:   s.Connection,
 		ChangesSince: max(s.notifier.history.Horizon, s.notifier.history.Skipped),

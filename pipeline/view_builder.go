@@ -5,8 +5,8 @@ import (
 
 	"github.com/benbjohnson/immutable"
 
-	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/rebalance"
 )
 

@@ -2,8 +2,8 @@ package rebalance
 
 import (
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // adviseReturn returns advice on which timeout to raise so that a rejoined member is not removed again, and whether

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/logs/brokerlog"
 )
 
 // generation is a classic generation at a time in seconds. Its members are written as CLIENT/ID@HOST.

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Detail measures how complete one sidecar's record of a rebalance is. Sidecars exchange these values, so the bit

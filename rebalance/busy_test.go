@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/record/recordtest"
-	"github.com/kraftside/kraftside/history"
+	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/topichash"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
+	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/topichash"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // isConnect reports whether g is a group of Kafka Connect workers. Kafka Connect, like Kafka Streams, decides on the

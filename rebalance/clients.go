@@ -2,7 +2,7 @@ package rebalance
 
 import (
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
 )
 
 // librariesOf returns the client libraries that a member of the rebalance may use. A rebalance retains no protocol data,

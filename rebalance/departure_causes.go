@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/brokerconfig"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/internal/facts/departure"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // This file collects the evidence about the members that an epoch bump removed, and turns the result of

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/topichash"
 )
 

@@ -31,7 +31,7 @@
 //
 // # Not reproduced on real Kafka
 //
-// The tests in test/e2e and test/scenarios reproduce the known causes with real brokers and clients, except for these:
+// The tests in test/live/e2e and test/replay/scenarios reproduce the known causes with real brokers and clients, except for these:
 //
 //   - warmupRefined, memberRackChanged and shareOffsetsReset, which nothing can cause on Kafka 4.4.0
 //   - changes to rack-aware assignment tags

@@ -1,6 +1,6 @@
 package rebalance
 
-import "github.com/kraftside/kraftside/internal/process/rowvalue"
+import "github.com/kraftside/kraftside/internal/platform/rowvalue"
 
 // whole is the form in which a rebalance is encoded as a single value. It includes the rebalance's members but not its
 // ID.

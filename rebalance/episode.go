@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )

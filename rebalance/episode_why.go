@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/departure"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // firstCause returns a description of the primary cause of the episode's first rebalance, and of its most important

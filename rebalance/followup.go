@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // With cooperative rebalancing (KIP-429, KIP-415), a classic group takes two generations to move a partition: one

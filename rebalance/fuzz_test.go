@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // FuzzRecords checks that arbitrary records cause no panic and that the Explainer stays within its Limits. The input is

@@ -2,7 +2,7 @@ package rebalance
 
 import (
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // A broker that falls behind replicates a log that its leader may have compacted in the meantime. Its sidecar then sees

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/departure"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // No record says when a member stopped consuming before it left or rejoined a classic group. Its last commit is usually

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
-	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/internal/facts/departure"
+	"github.com/kraftside/kraftside/internal/logs/brokerlog"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // BrokerLog is the value of Evidence.Log for a line of a broker's application log. Evidence.Detail quotes the line.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
 	"github.com/kraftside/kraftside/internal/facts/departure"
+	"github.com/kraftside/kraftside/internal/logs/brokerlog"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // loggedReasons holds the reasons that each way of departing allows. Only some clients say why they leave (KIP-800), and none

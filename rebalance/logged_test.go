@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/evidence/brokerlog"
+	"github.com/kraftside/kraftside/internal/logs/brokerlog"
 )
 
 // The records must confirm a line before it makes a cause certain, and must remain as they are.

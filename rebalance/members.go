@@ -6,8 +6,8 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/departure"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 func compare(a, b string) int { return strings.Compare(a, b) }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/brokerconfig"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 )
 
 // goneAt runs a scenario in which a member joins at 3 s and is removed at the given time, in milliseconds. It returns

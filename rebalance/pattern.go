@@ -3,8 +3,8 @@ package rebalance
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // patterns determines whether a topic entered a subscription by matching a client-side pattern, or because the

@@ -3,7 +3,7 @@ package rebalance
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // pollRecord is the value of Evidence.Record for a polled change, whose real record is unknown.

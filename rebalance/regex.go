@@ -5,9 +5,9 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // regexStep is a change in the set of topics that a subscription regex resolves to. The group's record holds the offset

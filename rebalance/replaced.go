@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // archive holds the rebalances read from __consumer_offsets partition logs that have since been replaced, because the

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"unsafe"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // HistoryPartition is the Row.Partition of rows that hold metadata history.

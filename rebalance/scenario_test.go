@@ -17,9 +17,9 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/record/recordtest"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	metadatarecord "github.com/kraftside/kraftside/metadatalog/record"
-	"github.com/kraftside/kraftside/test/sampling"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 	"github.com/kraftside/kraftside/topichash"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 	"github.com/kraftside/kraftside/store/storetest"
-	"github.com/kraftside/kraftside/test/fields"
+	"github.com/kraftside/kraftside/test/harness/fields"
 )
 
 // Every stored field has an explicit on-disk name and survives a round trip.
@@ -40,7 +40,7 @@ func TestReleasedNames(t *testing.T) {
 		require.NoError(t, rowvalue.Decode(value, into))
 		require.Subset(t, fields.Names(rowvalue.Encode(into)), fields.Names(value), "field names that %s stored and this version ignores", commit)
 	}
-	require.NoError(t, storetest.Released("../test/released/testdata", func(commit string, key, value []byte) {
+	require.NoError(t, storetest.Released("../test/replay/released/testdata", func(commit string, key, value []byte) {
 		switch {
 		case key[0] == 'X' && value[0] == 3:
 			known(commit, value[1:], new(whole))

@@ -3,10 +3,10 @@ package rebalance
 import (
 	"cmp"
 
-	"github.com/kraftside/kraftside/history"
-	"github.com/kraftside/kraftside/internal/answer/wording"
 	"github.com/kraftside/kraftside/internal/facts/departure"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // eviction is a metadata record that made the coordinator drop its cached hash of a topic, either by changing the

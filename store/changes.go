@@ -5,7 +5,7 @@ import (
 	"errors"
 	"iter"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 func changesKey(offset kafka.Offset) []byte {

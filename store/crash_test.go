@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/store/storetest"
-	"github.com/kraftside/kraftside/test/sampling"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // crash is a file system state that a machine crash could leave behind.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/store/storetest"
-	"github.com/kraftside/kraftside/test/sampling"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // Whichever disk operation fails, once or permanently, the process keeps running, the failure is reported, the

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/topichash"
 )
 

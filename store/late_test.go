@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/harness/await"
 )
 
 // hang simulates a disk that stops responding.

@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/store/storetest"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/test/fields"
+	"github.com/kraftside/kraftside/test/harness/fields"
 )
 
 // Every field of a row's struct survives a round trip.

@@ -11,8 +11,8 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/kraftside/kraftside/internal/process/fault"
-	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )

@@ -20,10 +20,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/rebalance"
-	"github.com/kraftside/kraftside/test/sampling"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // outbox is an in-memory Outbox.

@@ -9,8 +9,8 @@ import (
 	coltrace "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/kraftside/kraftside/internal/answer/incident"
-	"github.com/kraftside/kraftside/lag/lagtest"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/test/harness/lagtest"
 )
 
 type namedWorld struct{ *lagtest.World }

@@ -7,7 +7,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/platform/fault"
 )
 
 // instrument describes a metric. name is its OpenTelemetry name. The Prometheus name replaces dots with underscores and

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/lag"
-	"github.com/kraftside/kraftside/lag/lagtest"
-	"github.com/kraftside/kraftside/test/sampling"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/test/harness/lagtest"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // lagMeter runs play in a simulated world and returns that world's meter.

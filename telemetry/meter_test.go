@@ -21,12 +21,12 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/supervisor"
+	"github.com/kraftside/kraftside/internal/platform/supervisor"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
-	"github.com/kraftside/kraftside/web/webtest"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
 // newMeter returns the meter of a sidecar in which every metric except the lag metrics has a sample.

@@ -1,12 +1,12 @@
 package telemetry
 
 import (
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/health"
-	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/facts/health"
+	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/facts/testimony"
-	"github.com/kraftside/kraftside/internal/process/fault"
+	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -33,20 +33,20 @@ func (r *reading) clusterFindings(v *pipeline.View, checker *findings.Checker) {
 // disks records the disks that this process reads. Its peers report their own.
 func (r *reading) disks(v *pipeline.View) {
 	now := r.meter.o.Now().UnixMilli()
-	reports := v.Testimony.Reports(now)
+	reports := v.Readings.Reports(now)
 	if len(reports) == 0 {
 		return
 	}
 	own := reports[0].Nodes
 	for i := range own {
-		disks := testimony.DisksOf(own[i:i+1], now)
+		disks := readings.DisksOf(own[i:i+1], now)
 		for n := 0; disks != nil && n < len(disks.Dirs); n++ {
 			r.disk(&disks.Dirs[n], now, "broker", nodeText(own[i].ID), "dir", humanize.Escape(disks.Dirs[n].Dir))
 		}
 	}
 }
 
-func (r *reading) disk(d *testimony.Disk, now int64, labels ...string) {
+func (r *reading) disk(d *readings.Disk, now int64, labels ...string) {
 	if d.Total == 0 {
 		return
 	}

@@ -8,25 +8,25 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/config/grouprules"
+	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rules/grouprules"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/web/webtest"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
 // fillingMeter returns the meter of broker 1's sidecar. The disks of brokers 1 and 2 are filling.
 func fillingMeter(t *testing.T, cluster string) *Meter {
-	registry := testimony.NewRegistry(1)
-	c := webtest.New(t, pipeline.Options{Scope: pipeline.Local, NodeID: 1, Testimony: registry})
+	registry := readings.NewRegistry(1)
+	c := webtest.New(t, pipeline.Options{Scope: pipeline.Local, NodeID: 1, Readings: registry})
 	c.Metadata(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`, `RegisterBrokerRecord {"brokerId":2,"brokerEpoch":1,"fenced":false}`)
 	now := c.Now().UnixMilli()
-	disks := &testimony.Disks{At: now, Dirs: []testimony.Disk{{
-		Dir: "/data", Total: 1000, Available: 100, Inodes: 400, FreeInodes: 300, Filling: &testimony.Filling{IsUrgent: true, FullAt: now + 90_000},
+	disks := &readings.Disks{At: now, Dirs: []readings.Disk{{
+		Dir: "/data", Total: 1000, Available: 100, Inodes: 400, FreeInodes: 300, Filling: &readings.Filling{IsUrgent: true, FullAt: now + 90_000},
 	}}}
-	registry.Update(1, func(n *testimony.Node) { n.Disks = disks })
-	registry.Learn([]testimony.Report{{Witness: 2, Nodes: []testimony.Node{{ID: 2, Disks: disks}}}}, now)
+	registry.Update(1, func(n *readings.Node) { n.Disks = disks })
+	registry.Learn([]readings.Report{{Witness: 2, Nodes: []readings.Node{{ID: 2, Disks: disks}}}}, now)
 	m, _ := newMeter(t, func(o *Options) { o.ClusterName, o.View, o.Now = cluster, c.View, c.Now })
 	return m
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
 )
 
 func TestCountsOfManyGroupsAreReused(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

@@ -22,7 +22,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/rebalance"
-	"github.com/kraftside/kraftside/test/await"
+	"github.com/kraftside/kraftside/test/harness/await"
 )
 
 // count simulates client requests, an export and a rebalance, so that every counter has a sample.

@@ -3,7 +3,7 @@ package telemetry
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/rules/grouprules"
+	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rules/grouprules"
+	"github.com/kraftside/kraftside/internal/config/grouprules"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // labelGroups gives labels to the groups whose ID starts with a.

@@ -22,12 +22,12 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/lag"
-	"github.com/kraftside/kraftside/lag/lagtest"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/web/webtest"
+	"github.com/kraftside/kraftside/test/harness/lagtest"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
 func nativeSeries(limit int) LagSeries { return LagSeries{Partitions: true, MaxPartitions: limit} }

@@ -14,11 +14,11 @@ import (
 	sdklog "go.opentelemetry.io/otel/sdk/log"
 	"go.opentelemetry.io/otel/sdk/resource"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 	"github.com/kraftside/kraftside/web/api"
-	"github.com/kraftside/kraftside/web/webtest"
 )
 
 // TestTraces runs the files in testdata/traces, which show how rebalances are exported. The commands are:

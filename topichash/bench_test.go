@@ -5,7 +5,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // benchmarkCluster returns 300 brokers in three racks, and partitions with one replica in each rack.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/delta"
-	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Cache holds the current hash of each subscribed topic, along with any earlier hashes that a coordinator may still

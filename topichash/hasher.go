@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/murmur3"
 	"github.com/zeebo/xxh3"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // ErrPartitionGap means that a topic's partitions are not numbered 0 to n-1, or that their count differs from the count

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 const (

@@ -3,7 +3,7 @@ package topichash
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // A coordinator caches each topic's hash separately, so a stored group hash may mix topic hashes from several images.

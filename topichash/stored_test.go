@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/test/fields"
+	"github.com/kraftside/kraftside/test/harness/fields"
 )
 
 // Every field of a Topic survives a round trip, except for versions that are recomputed from retained images.

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Topic is the hash history of one subscribed topic.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Verdict describes how the hash that a coordinator stored relates to the metadata log.

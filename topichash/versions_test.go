@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/delta"
-	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // metadataLog feeds the same metadata to several caches, and counts the hashes that the first one computes.

@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # test/ci checks this list against .ci/run --list.
+        # test/repo/ci checks this list against .ci/run --list.
         step: [test, race-concurrent, chart, alerts, unsampled-real-time, e2e-live, browser, soak-short, lint, unsampled-simulated]
     steps:
       - uses: actions/checkout@v7

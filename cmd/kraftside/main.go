@@ -1,7 +1,6 @@
-// Command kraftside runs as a sidecar to an Apache Kafka broker and explains why groups rebalance. It can also read
-// Kafka's log files without a server.
+// Command kraftside is the command line. It queries instances, clusters and log files, and `kraftside run` starts an instance.
 package main
 
-import "github.com/kraftside/kraftside/cmd/internal/command"
+import "github.com/kraftside/kraftside/internal/cli/command"
 
 func main() { command.Main() }

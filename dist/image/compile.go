@@ -62,7 +62,7 @@ func (s sources) compile(ctx context.Context, p v1.Platform, dir string) (*progr
 		return nil, err
 	}
 	build := exec.CommandContext(ctx, "go", "build", fmt.Sprint("-trimpath=", !s.keepPaths), "-buildvcs=auto",
-		"-tags", s.tags, "-ldflags", "-s -w -buildid=", "-o", dir+"/", "./cmd/kraftside", "./cmd/kraftside-run")
+		"-tags", s.tags, "-ldflags", "-s -w -buildid=", "-o", dir+"/", "./cmd/kraftside", "./cmd/sidecar")
 	build.Dir = s.dir
 	build.Env = append(append(os.Environ(), buildEnv...), "GOOS="+p.OS, "GOARCH="+p.Architecture)
 	build.Stderr = os.Stderr
@@ -79,7 +79,7 @@ func (s sources) compile(ctx context.Context, p v1.Platform, dir string) (*progr
 	if err != nil {
 		return nil, err
 	}
-	runner, err := os.ReadFile(filepath.Join(dir, runnerPath))
+	runner, err := os.ReadFile(filepath.Join(dir, "sidecar"))
 	return &program{p, content, runner, info, s.version}, err
 }
 

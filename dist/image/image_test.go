@@ -332,7 +332,7 @@ func TestDockerfile(t *testing.T) {
 		"USER " + userAndID, `ENTRYPOINT ["` + programPath + `"]`, "EXPOSE " + strings.TrimSuffix(httpPort, "/tcp"),
 		"COPY --from=build /kraftside " + programPath, "COPY --from=build /etc/ssl/certs/ca-certificates.crt " + rootsPath,
 		"COPY --from=build --chown=" + userAndID + " --chmod=750 /state " + statePath,
-		"COPY --from=build --chmod=1777 /empty /tmp", "COPY --from=build /kraftside-run " + runnerPath,
+		"COPY --from=build --chmod=1777 /empty /tmp", "COPY --from=build /sidecar " + runnerPath,
 	} {
 		require.Contains(t, "\n"+last, "\n"+line+"\n")
 	}

@@ -7,12 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/test/recorded"
+	"github.com/kraftside/kraftside/test/harness/recorded"
 )
 
 // The manual shows the example's output for the demo.
 func TestManualShowsRealOutput(t *testing.T) {
-	archive, err := os.ReadFile("../../demo/recording.zip")
+	archive, err := os.ReadFile("../../internal/app/demo/recording.zip")
 	require.NoError(t, err)
 	var out strings.Builder
 	require.NoError(t, run(&out, recorded.ServeAdmin(t, archive)))

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Topics is a function that returns the ID and partition count of the named topic. The count is 0 if the topic does not

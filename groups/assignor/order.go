@@ -3,8 +3,8 @@ package assignor
 import (
 	"cmp"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // ties sorts entries into the iteration order of a Java HashMap, which is by bucket. Entries in the same bucket are in

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
 // byRange assigns each subscriber of a topic a contiguous range of its partitions (RangeAssignor). It ignores the

@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
-// streamsVector is an assignment that Kafka's own classes computed for a streams group. StreamsStory in test/jvm
+// streamsVector is an assignment that Kafka's own classes computed for a streams group. StreamsStory in test/harness/jvm
 // documents the fields.
 type streamsVector struct {
 	Case          string

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // noMember is the sentinel member index that marks a partition as unassigned.

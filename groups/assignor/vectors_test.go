@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
-// vector is an assignment that Kafka's own classes computed for a group. AssignorVectors in test/jvm generates the
+// vector is an assignment that Kafka's own classes computed for a group. AssignorVectors in test/harness/jvm generates the
 // vectors, and AssignorStory documents the fields.
 type vector struct {
 	Case    string
@@ -86,7 +86,7 @@ func (v *vector) find(name string) (kafka.TopicID, int32) {
 	return kafka.TopicID{}, 0
 }
 
-// racks returns the same replica racks as ClassicAssignors in test/jvm.
+// racks returns the same replica racks as ClassicAssignors in test/harness/jvm.
 func racks(topic string, partition int32) []string {
 	all := []string{"a", "b", "c"}
 	if topic[len(topic)-1]%2 == 0 {

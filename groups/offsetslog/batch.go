@@ -2,8 +2,8 @@ package offsetslog
 
 import (
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // End indicates whether an Entry is a transaction marker and, if so, whether it commits or aborts.

@@ -1,8 +1,8 @@
 package offsetslog
 
 import (
-	"github.com/kraftside/kraftside/internal/evidence/logdir"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/protocol/logdir"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // cleanerProgress follows the log cleaner's checkpoint in one log directory. The cleaner can remove a record in favor of one

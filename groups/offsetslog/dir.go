@@ -10,12 +10,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/connection/refusal"
-	"github.com/kraftside/kraftside/internal/evidence/loadorder"
-	"github.com/kraftside/kraftside/internal/evidence/logdir"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/pause"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/internal/protocol/logdir"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/internal/replay/loadorder"
+	"github.com/kraftside/kraftside/internal/requests/refusal"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // DirConfig configures a Dir.

@@ -12,10 +12,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/evidence/logdir"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/process/sorting"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/protocol/logdir"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // NoPartition is the partition number reported for a segment file that is not in a partition directory.

@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/connection/backpressure"
-	"github.com/kraftside/kraftside/internal/connection/inflight"
-	"github.com/kraftside/kraftside/internal/evidence/loadorder"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/loadorder"
+	"github.com/kraftside/kraftside/internal/requests/backpressure"
+	"github.com/kraftside/kraftside/internal/requests/inflight"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // KafkaConfig configures a Kafka source.

@@ -21,10 +21,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/test/await"
-	"github.com/kraftside/kraftside/test/jvm"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/test/harness/await"
+	"github.com/kraftside/kraftside/test/harness/jvm"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // TestRealOffsetsLog runs against real brokers of the oldest and newest Kafka versions. The data fetched from the

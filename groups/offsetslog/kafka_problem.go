@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/kraftside/kraftside/internal/connection/refusal"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/internal/requests/refusal"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // problemOf converts a request error to a Problem, with advice on what an operator can change.

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/evidence/loadorder"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/loadorder"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // These are the request limits for one broker in any 5 s period, and for three brokers together in two minutes. In

@@ -20,7 +20,7 @@ package offsetslog
 import (
 	"time"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Position is the point in a partition's log up to which the sink has applied records.

@@ -3,7 +3,7 @@ package offsetslog
 import (
 	"time"
 
-	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/platform/pause"
 )
 
 // DefaultBytesPerSecond is the default limit on the combined rate at which partitions are loaded.

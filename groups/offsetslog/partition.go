@@ -3,8 +3,8 @@ package offsetslog
 import (
 	"time"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // partition is the per-partition state common to all sources: the read position, and what has been reported to the

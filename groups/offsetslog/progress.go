@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/evidence/pollreport"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/pollreport"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Progress reports how far a partition has been read and what, if anything, is blocking it.

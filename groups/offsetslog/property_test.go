@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/test/sampling"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // Every record must be delivered exactly once and in order, despite leader changes, request failures and restarts.

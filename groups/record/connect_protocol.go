@@ -3,7 +3,7 @@ package record
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // ConnectSubscription is the metadata that a Kafka Connect worker sends when it joins, as stored in the members of a

@@ -3,7 +3,7 @@ package record
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // highestProtocolVersion is the highest version of the consumer protocol in

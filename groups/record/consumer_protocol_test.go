@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/recordgen/vectors"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/recordgen/vectors"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // protocolMessage is a consumer protocol subscription or assignment.

@@ -2,7 +2,7 @@
 // decodes every record version used by Kafka 4.0 to 4.4. It also defines the subscription and assignment structs that
 // classic consumers embed in those records.
 //
-// The structs are generated from the field tables in internal/recordgen. Each record type has a key struct and a value
+// The structs are generated from the field tables in internal/protocol/recordgen. Each record type has a key struct and a value
 // struct with the union of the fields of all versions. A field that a version lacks decodes to its default, and is
 // omitted when that version is written or printed. Unknown tagged fields are preserved and written back. For nullable
 // arrays and bytes, nil means null; for non-nullable ones, nil means empty.

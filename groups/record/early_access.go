@@ -1,6 +1,6 @@
 package record
 
-import "github.com/kraftside/kraftside/internal/wire"
+import "github.com/kraftside/kraftside/internal/protocol/wire"
 
 // IsEarlyAccess reports whether value has the format that Kafka 3.7 wrote for record type t in the early access release
 // of KIP-848. Kafka 3.8 changed four consumer group records without a new version, and no later release reads the old

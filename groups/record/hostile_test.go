@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/recordgen/vectors"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/recordgen/vectors"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // TestHostileBytes replaces each length in each record with a huge value. Decoding must not panic, and allocation must

@@ -3,7 +3,7 @@ package record
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // StreamsSubscription holds the leading fields of the ConsumerProtocolSubscription.UserData that a Kafka Streams thread

@@ -3,7 +3,7 @@ package record
 import (
 	"testing"
 
-	"github.com/kraftside/kraftside/internal/recordgen/vectors"
+	"github.com/kraftside/kraftside/internal/protocol/recordgen/vectors"
 )
 
 var codec = vectors.Coordinator[Type, Key, Value]{

@@ -3,8 +3,8 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // AccessControlEntryRecord is metadata record 18, version 0: an ACL was added.

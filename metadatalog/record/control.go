@@ -3,7 +3,7 @@ package record
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // Control is the value of a control record: either a record that the Raft layer writes, or the marker that ends a

@@ -3,7 +3,7 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // DelegationTokenRecord is metadata record 10, version 0: a delegation token

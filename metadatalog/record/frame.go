@@ -1,7 +1,7 @@
 // Package record defines the records of Kafka's metadata log (__cluster_metadata) as Go structs, and encodes and
 // decodes every record version used by Kafka 4.0 to 4.4.
 //
-// The structs are generated from the field tables in internal/recordgen. Each record type has one struct with the union
+// The structs are generated from the field tables in internal/protocol/recordgen. Each record type has one struct with the union
 // of the fields of all versions. A field that a version lacks decodes to its default, and is omitted when that version
 // is written or printed. Unknown tagged fields are preserved and written back. For nullable arrays and bytes, nil means
 // null; for non-nullable ones, nil means empty.
@@ -14,7 +14,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // frameVersion is the version of the frame around every metadata record

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/recordgen/vectors"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/recordgen/vectors"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // hugeLength is the maximum length in the compact encoding.

@@ -3,7 +3,7 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // KRaftVersionRecord is control record 5, version 0: the kraft.version of the

@@ -3,7 +3,7 @@ package record
 import (
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // secretWords are the substrings that mark a config name as sensitive. Kafka relies on the PASSWORD config type, but

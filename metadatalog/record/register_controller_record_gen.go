@@ -3,8 +3,8 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // RegisterControllerRecord is metadata record 27, version 0: a controller, or

@@ -3,7 +3,7 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // SnapshotFooterRecord is control record 4, version 0: the last record of a

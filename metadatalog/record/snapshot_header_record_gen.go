@@ -3,7 +3,7 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // SnapshotHeaderRecord is control record 3, version 0: the first record of a

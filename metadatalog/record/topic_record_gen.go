@@ -3,8 +3,8 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // TopicRecord is metadata record 2, version 0: a topic was created; its

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/recordgen/vectors"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/recordgen/vectors"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // Every record encoded by Kafka's classes must decode, re-encode to the same bytes, and print as it does in Kafka. One

@@ -3,8 +3,8 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // VotersRecord is control record 6, version 0: the set of raft voters

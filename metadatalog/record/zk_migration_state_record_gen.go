@@ -3,7 +3,7 @@
 package record
 
 import (
-	"github.com/kraftside/kraftside/internal/wire"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 // ZkMigrationStateRecord is metadata record 21, version 0: the state of the

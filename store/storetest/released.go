@@ -10,7 +10,7 @@ import (
 )
 
 // Released calls row for every row in the stores that released kraftside versions wrote. dir is the path to
-// test/released/testdata.
+// test/replay/released/testdata.
 func Released(dir string, row func(commit string, key, value []byte)) error {
 	archives, err := filepath.Glob(filepath.Join(dir, "*", "store.zip"))
 	if err == nil && len(archives) == 0 {

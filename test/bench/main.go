@@ -48,7 +48,7 @@ func main() {
 
 func run(file string, runs int, brief bool) error {
 	if file == "" {
-		return fmt.Errorf("no snapshot specified: generate one with test/jvm, then pass -snapshot FILE")
+		return fmt.Errorf("no snapshot specified: generate one with test/harness/jvm, then pass -snapshot FILE")
 	}
 	id, err := metadatalog.ParseSnapshotID(filepath.Base(file))
 	if err != nil {

@@ -11,13 +11,13 @@ import (
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	grouprecord "github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/internal/serve/web"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/topichash"
-	"github.com/kraftside/kraftside/web"
 )
 
 // logs feeds both logs to a sidecar pipeline that has no store.

@@ -14,8 +14,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/kraftside/kraftside/internal/process/config"
-	"github.com/kraftside/kraftside/internal/rules/grouprules"
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/config/grouprules"
 )
 
 // configuration returns the configuration that kraftside loads from the environment of container c and from the

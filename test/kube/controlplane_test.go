@@ -27,8 +27,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/restmapper"
 
-	"github.com/kraftside/kraftside/test/jvm"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/jvm"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // kubeVersion is the Kubernetes version that tools/go.mod requires.

@@ -16,7 +16,7 @@ import (
 // The CLI and the chart support the same flavors, and agree on each flavor's pod selector, broker container name and
 // default image UID.
 func TestFlavours(t *testing.T) {
-	// TestFlavourTable in cmd/internal/kubernetes checks this file against the commands' table.
+	// TestFlavourTable in internal/cli/kubernetes checks this file against the commands' table.
 	var known []struct {
 		Name, Container string
 		User            *int64

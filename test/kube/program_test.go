@@ -9,13 +9,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/test/kraftsidebin"
+	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
 )
 
 // listSources makes the command's sources inputs of go test's result cache, which ignores other modules' files unless
 // they are reached through a link in this module.
 var listSources = sync.OnceValue(func() error {
-	return filepath.WalkDir("testdata/cmd/", func(_ string, _ fs.DirEntry, err error) error { return err })
+	return filepath.WalkDir("testdata/cli/", func(_ string, _ fs.DirEntry, err error) error { return err })
 })
 
 // runCommand runs kraftside, and returns its combined output and its exit code.

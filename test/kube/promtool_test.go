@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 
-	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/harness/jvm"
 )
 
 // promtool returns the path of promtool. If promtool is not installed, it is extracted from Debian's Prometheus

@@ -39,7 +39,7 @@ func TestReadiness(t *testing.T) {
 		}
 		fmt.Fprintf(&rows, "| %s | %s | %s |\n", c.sidecar, broker, state)
 	}
-	page, err := os.ReadFile(filepath.Join("..", "node", "README.md"))
+	page, err := os.ReadFile(filepath.Join("..", "live", "node", "README.md"))
 	require.NoError(t, err)
 	require.Contains(t, string(page), "| Sidecar | Broker | Pod |\n|---|---|---|\n"+rows.String())
 }

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/kraftside/kraftside/internal/process/supervisor"
+	"github.com/kraftside/kraftside/internal/platform/supervisor"
 )
 
 // amounts formats a sidecar's CPU and memory requests and limits, and the limit that its supervisor enforces.

@@ -27,7 +27,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // binary builds the kraftside binary that is deployed as a sidecar, and returns its path.
@@ -39,12 +39,12 @@ var binary = sync.OnceValues(func() (string, error) {
 	atExit = append(atExit, func() { _ = os.RemoveAll(dir) })
 	path := filepath.Join(dir, "kraftside")
 	cmd := exec.Command("go", "build", "-C", "../..", "-tags", "grpcnotrace,beside,detectors", "-o", dir+"/",
-		"./cmd/kraftside", "./cmd/kraftside-run")
+		"./cmd/kraftside", "./cmd/sidecar")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build kraftside: %w\n%s", err, out)
 	}
-	return path, nil
+	return path, os.Rename(filepath.Join(dir, "sidecar"), path+"-run")
 })
 
 // sidecarRun is a test fixture with a sidecar that runs against a real broker. The sidecar is started from the

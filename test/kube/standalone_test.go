@@ -10,7 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/kraftside/kraftside/internal/process/config"
+	"github.com/kraftside/kraftside/internal/config"
 )
 
 // bootstrapOnly starts the values of a standalone pod without controllers. The caller closes the brace.

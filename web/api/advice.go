@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kraftside/kraftside/brokerconfig"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
+	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 )

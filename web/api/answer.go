@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/incident"
-	"github.com/kraftside/kraftside/internal/answer/shortanswer"
-	"github.com/kraftside/kraftside/internal/rules/rootcause"
-	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 )
 
 // FindingAnswer is the short form of a finding: what a reader needs first. Its wording may change.

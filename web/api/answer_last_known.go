@@ -1,8 +1,8 @@
 package api
 
 import (
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 )
 
 // describeLastKnown adds what can be said about a group whose data is not current: the outage that hides it, and its open

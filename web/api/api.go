@@ -1,7 +1,7 @@
 // Package api defines the JSON of the HTTP API as Go types, so that the server, the instances that query their peers,
 // and the CLI agree on every field.
 //
-// The OpenAPI document, web/openapi.json, is generated from these types and their doc comments by go test ./web/api
+// The OpenAPI document, internal/serve/web/openapi.json, is generated from these types and their doc comments by go test ./web/api
 // -rewrite. Every field therefore needs its own comment, which starts with the field's name and refers to other fields
 // with doc links.
 //
@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Hash is a 64-bit hash. It is encoded in JSON as a signed decimal string.

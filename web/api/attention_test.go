@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/lag/lagtest"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/test/harness/lagtest"
 )
 
 func TestAttentionIsRankedByImpact(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/facts/testimony"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // BrokerList is the response of /v1/brokers: the registered brokers, sorted by ID.
@@ -72,12 +72,12 @@ func NewBrokerList(m *image.MetadataImage) BrokerList {
 }
 
 // AddDetail sets each broker's detail, in a single scan of all partitions. now is in Unix milliseconds.
-func (l BrokerList) AddDetail(m *image.MetadataImage, witnesses testimony.Snapshot, now int64) {
+func (l BrokerList) AddDetail(m *image.MetadataImage, witnesses readings.Snapshot, now int64) {
 	details := make(map[kafka.NodeID]*BrokerDetail, len(l.Brokers))
 	for i := range l.Brokers {
 		b := &l.Brokers[i]
 		b.Detail = &BrokerDetail{Hosts: list(AdvertisedHosts(m, b.Broker)), Disks: []Disk{}}
-		b.Detail.setDisks(testimony.DisksOf(witnesses[b.Broker], now))
+		b.Detail.setDisks(readings.DisksOf(witnesses[b.Broker], now))
 		details[b.Broker] = b.Detail
 	}
 	for t := range m.Topics().All() {
@@ -104,7 +104,7 @@ func (d *BrokerDetail) countReplica(id kafka.NodeID, p *image.Partition) {
 	}
 }
 
-func (d *BrokerDetail) setDisks(disks *testimony.Disks) {
+func (d *BrokerDetail) setDisks(disks *readings.Disks) {
 	if disks == nil {
 		return
 	}

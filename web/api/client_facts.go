@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
-	"github.com/kraftside/kraftside/internal/facts/clients"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

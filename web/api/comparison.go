@@ -1,6 +1,6 @@
 package api
 
-import "github.com/kraftside/kraftside/internal/rules/rootcause"
+import "github.com/kraftside/kraftside/internal/diagnose/rootcause"
 
 // Comparison holds the facts about a stall or a crash loop that are true whatever its cause. A sentence is absent if its fact is
 // unknown, and its wording may change.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/process/sorting"
-	"github.com/kraftside/kraftside/whatif"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/internal/whatif"
 )
 
 // DeletedTopic describes the groups that use a topic that a plan deletes.

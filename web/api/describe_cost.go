@@ -7,10 +7,10 @@ import (
 	"math"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/output/display"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/text/display"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // Describe summarizes the cost in one line, whose wording may change. It returns "" if c is nil, or if nothing was

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 // result is the inverse of newDifferential.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 func TestHeadlineOfAGroupWithoutProblems(t *testing.T) {

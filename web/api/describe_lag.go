@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/output/display"
-	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/text/display"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 var lagNotes = map[lag.Note]string{

@@ -1,6 +1,6 @@
 package api
 
-import "github.com/kraftside/kraftside/internal/rules/rootcause"
+import "github.com/kraftside/kraftside/internal/diagnose/rootcause"
 
 // Differential is the result of testing the candidate causes of a finding against the evidence.
 type Differential struct {

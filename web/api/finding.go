@@ -1,7 +1,7 @@
 package api
 
 import (
-	"github.com/kraftside/kraftside/findings"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
 )
 
 // Diagnosis is the result of checking a group or another subject, which is healthy only if Unchecked is empty, Idle is false, every

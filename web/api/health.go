@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kraftside/kraftside/health"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rules"
+	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/health"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -127,7 +127,7 @@ func NewHealth(v *pipeline.View, h *health.Health) *Health {
 	if h.OffsetsUnderMinISR.Count > 0 {
 		out.OffsetsUnderMinISR = new(countOf(&h.OffsetsUnderMinISR))
 	}
-	state := rules.NewClusterState(v, h)
+	state := diagnose.NewClusterState(v, h)
 	for _, id := range slices.Sorted(maps.Keys(state.ClocksBehind)) {
 		out.ClocksOff = append(out.ClocksOff, ClockOff{id, state.ClocksBehind[id]})
 	}

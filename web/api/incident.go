@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/answer/incident"
-	"github.com/kraftside/kraftside/internal/answer/shortanswer"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 )
 
 // IncidentList is the response of /v1/incidents.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 // LagHistory is the response of /v1/lag.

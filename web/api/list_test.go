@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/web/webtest"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
 // Clients of earlier kraftside versions do not know the notCurrent field, so a silent metadata log must also be

@@ -5,8 +5,8 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/evidence/consumerprotocol"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/protocol/consumerprotocol"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // names resolves topic IDs to names using a metadata image.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 	"github.com/kraftside/kraftside/web/api"
-	"github.com/kraftside/kraftside/web/webtest"
 )
 
 func TestMissingGroupDetails(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/getkin/kin-openapi/openapi3"
 
-	"github.com/kraftside/kraftside/lag"
-	"github.com/kraftside/kraftside/whatif"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/whatif"
 )
 
 // liveness is the response of /healthz.
@@ -364,7 +364,7 @@ func routes(s *schemas) []route {
 			content: openapi3.NewContentWithJSONSchema(openapi3.NewObjectSchema()),
 		},
 		{
-			pattern: "GET /v1/testimony", id: "getTestimony", tag: "Peers", summary: "Get what a peer has read about the brokers",
+			pattern: "GET /v1/readings", id: "getReadings", tag: "Peers", summary: "Get what a peer has read about the brokers",
 			description: "Sidecars use this route to share the state of their brokers' disks, logs and listeners. The response is in an " +
 				"internal format.",
 			content: openapi3.NewContentWithJSONSchema(openapi3.NewObjectSchema()),

@@ -21,7 +21,7 @@ import (
 )
 
 // openAPIFile is embedded by package web, whose tests check it against the server's routes and responses.
-const openAPIFile = "../openapi.json"
+const openAPIFile = "../../internal/serve/web/openapi.json"
 
 // TestOpenAPIIsCurrent compares the committed document with the generated one, or replaces it with -rewrite.
 func TestOpenAPIIsCurrent(t *testing.T) {

@@ -3,9 +3,9 @@ package api
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/whatif"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/whatif"
 )
 
 // Harm is the impact of planned changes on partition availability and durability. Except for the group counts in

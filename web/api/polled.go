@@ -1,9 +1,9 @@
 package api
 
 import (
-	"github.com/kraftside/kraftside/history"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/replay/history"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Polled marks something that was found by comparing two polls rather than read from a log. It happened at an unknown

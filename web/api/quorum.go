@@ -1,9 +1,9 @@
 package api
 
 import (
-	"github.com/kraftside/kraftside/health"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rules"
+	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/health"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -41,7 +41,7 @@ type Voter struct {
 }
 
 // QuorumOf returns the state of the controller quorum in v.
-func QuorumOf(v *pipeline.View) health.Quorum { return rules.QuorumOf(v) }
+func QuorumOf(v *pipeline.View) health.Quorum { return diagnose.QuorumOf(v) }
 
 // newQuorum converts q to its API form. It returns nil if the voters are unknown.
 func newQuorum(q health.Quorum) *Quorum {

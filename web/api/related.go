@@ -5,12 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/incident"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/process/sorting"
-	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 // This file keeps the answer about a subject from reassuring the reader while another answer or an alert reports a problem with it.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 func TestGroupsProblemInTheAnswerAboutAnotherSubject(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/answer/nearest"
-	"github.com/kraftside/kraftside/internal/rules/grouprules"
+	"github.com/kraftside/kraftside/internal/config/grouprules"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/text/nearest"
 )
 
 // FindingKinds returns the kinds of findings that a Selector accepts.

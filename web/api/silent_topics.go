@@ -3,8 +3,8 @@ package api
 import (
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 // SilentTopics describes the topics of a group that receive no messages. It is no problem of the group.

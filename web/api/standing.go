@@ -3,9 +3,9 @@ package api
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/answer/incident"
-	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/incident"
 )
 
 // standing is the decision about a group's state. Health, Headline, NewAnswer and the detailed output only word it.

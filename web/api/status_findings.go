@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/health"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/rules"
+	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/facts/health"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // ClusterFindings returns [Status.Findings]. For an instance of an earlier release, it runs the same rules on the health that the instance
@@ -38,23 +38,23 @@ func (s *Status) takeFindings(fresher *Status) {
 }
 
 // state is the inverse of NewHealth. Like earlier releases, it attributes all partitions to each broker that is down.
-func (h *Health) state(brokers int) *rules.ClusterState {
+func (h *Health) state(brokers int) *diagnose.ClusterState {
 	all := health.Outage{Leaderless: h.Leaderless.record(), UnderMinISR: h.UnderMinISR.record(), UnderReplicated: h.UnderReplicated.record()}
 	if h.OffsetsUnderMinISR != nil {
 		all.OffsetsUnderMinISR = h.OffsetsUnderMinISR.record()
 	}
-	s := &rules.ClusterState{
+	s := &diagnose.ClusterState{
 		Health: &health.Health{
 			Leaderless: all.Leaderless, UnderMinISR: all.UnderMinISR, OffsetsUnderMinISR: all.OffsetsUnderMinISR,
 			UnderReplicated: all.UnderReplicated, OfflineDirectory: h.OfflineDirectory.record(), Waiting: h.ReassignmentWaits.record(),
 		},
-		Brokers: brokers, Stops: make(map[kafka.NodeID]rules.Stop), ClocksBehind: make(map[kafka.NodeID]int64),
+		Brokers: brokers, Stops: make(map[kafka.NodeID]diagnose.Stop), ClocksBehind: make(map[kafka.NodeID]int64),
 	}
 	for _, b := range h.BrokersDown {
 		all.Broker = b.Broker
 		s.Down, s.Outages = append(s.Down, b.Broker), append(s.Outages, all)
 		if b.Since != nil {
-			s.Stops[b.Broker] = rules.Stop{Earliest: int64(*b.Since), Latest: int64(*b.Since), IsExact: h.Partial == ""}
+			s.Stops[b.Broker] = diagnose.Stop{Earliest: int64(*b.Since), Latest: int64(*b.Since), IsExact: h.Partial == ""}
 		}
 	}
 	for _, c := range h.ClocksOff {

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/shortanswer"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // Subject is what a finding or an incident is about, if that is not a group.

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/kraftside/kraftside/internal/facts/baseline"
-	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 )
 
@@ -19,11 +19,11 @@ type DiskSpan struct {
 }
 
 // NewDiskHistory converts a broker's samples to their API form. A span before a gap ends with its last reading.
-func NewDiskHistory(samples []testimony.DiskSample) (all []DiskSpan) {
+func NewDiskHistory(samples []readings.DiskSample) (all []DiskSpan) {
 	for i, s := range samples {
-		from, until := s.Step()*testimony.DiskStep, int64(s.Second+1)*1000
+		from, until := s.Step()*readings.DiskStep, int64(s.Second+1)*1000
 		if i+1 < len(samples) && samples[i+1].Step() == s.Step()+1 {
-			until = from + testimony.DiskStep
+			until = from + readings.DiskStep
 		}
 		all = append(all, DiskSpan{Time(from), Time(until), math.Round(1000*float64(s.Used)) / 10})
 	}

@@ -1,8 +1,8 @@
 package api
 
 import (
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/topichash"
 )

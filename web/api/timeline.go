@@ -1,6 +1,6 @@
 package api
 
-import "github.com/kraftside/kraftside/internal/kafka"
+import "github.com/kraftside/kraftside/kafka"
 
 // Timeline is the response of /v1/timeline: a summary of everything that happened in a period.
 type Timeline struct {

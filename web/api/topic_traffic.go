@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/internal/whatif"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/whatif"
 )
 
 // TopicUsers finds the groups that use a topic, including those that only have offsets in it. It covers the groups that its view is

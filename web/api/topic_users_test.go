@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/lag/lagtest"
-	"github.com/kraftside/kraftside/whatif"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/internal/whatif"
+	"github.com/kraftside/kraftside/test/harness/lagtest"
 )
 
 func TestUnconsumedMessages(t *testing.T) {

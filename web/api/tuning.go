@@ -3,7 +3,7 @@ package api
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/rules/rootcause"
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 )
 
 // RulesOutTuning reports whether the finding says that members keep failing or being removed, or that the cluster is at fault. Their rebalances are then a symptom,

@@ -15,7 +15,7 @@ import (
 	_ "github.com/cockroachdb/datadriven" // for its flag -rewrite
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/whatif"
+	"github.com/kraftside/kraftside/internal/whatif"
 )
 
 // TestTypeScript checks the web UI's types against this package, so that changing a field breaks the UI build. Like
@@ -32,7 +32,7 @@ func TestTypeScript(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		want += fmt.Sprintf("\nexport interface %s {\n%s}\n", name, all[name])
 	}
-	const file = "../ui/src/api.ts"
+	const file = "../../internal/serve/ui/src/api.ts"
 	if flag.Lookup("rewrite").Value.String() == "true" {
 		require.NoError(t, os.WriteFile(file, []byte(want), 0o644))
 	}

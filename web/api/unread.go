@@ -4,9 +4,9 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/kraftside/kraftside/findings"
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/nearest"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/text/nearest"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

@@ -3,9 +3,9 @@ package api
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/process/sorting"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/whatif"
 )
 
 // Whatif is the response of /v1/whatif.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // TopicHistory holds the present and past ACLs on topics. It returns the ACLs of one topic at any time, at a cost that does not depend

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // ACL has the fields of image.Acl, which converts to it.

@@ -5,7 +5,7 @@ package authority
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Metadata summarizes one sidecar's cluster metadata. Sidecars exchange it as JSON.

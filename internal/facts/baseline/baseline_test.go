@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 )
 
 // monday is a Monday at 00:00 UTC.

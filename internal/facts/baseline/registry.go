@@ -3,7 +3,7 @@ package baseline
 import (
 	"sync"
 
-	"github.com/kraftside/kraftside/internal/process/rowvalue"
+	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 )
 
 // Registry holds the profiles of all followed groups. It is safe for concurrent use. The zero value is empty, and Read also

@@ -2,7 +2,7 @@
 // extracts these facts on the user's machine, and a sidecar uses them for one request. Times are Unix milliseconds.
 package clientfacts
 
-import "github.com/kraftside/kraftside/internal/facts/clients"
+import "github.com/kraftside/kraftside/internal/protocol/clients"
 
 // Kind says what an event is about. The values are API.
 type Kind string

@@ -8,7 +8,7 @@ package departure
 import (
 	"cmp"
 
-	"github.com/kraftside/kraftside/internal/answer/wording"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // Reasons is a set of reasons for a departure.

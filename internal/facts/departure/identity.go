@@ -1,6 +1,6 @@
 package departure
 
-import "github.com/kraftside/kraftside/internal/answer/wording"
+import "github.com/kraftside/kraftside/internal/text/wording"
 
 // Match is the strength of the evidence that two members are the same client. A greater value is stronger.
 type Match uint8

@@ -10,10 +10,10 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/health"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/diskforecast"
-	"github.com/kraftside/kraftside/internal/facts/testimony"
-	"github.com/kraftside/kraftside/internal/rules"
+	"github.com/kraftside/kraftside/internal/facts/health"
+	"github.com/kraftside/kraftside/internal/facts/readings"
 )
 
 var (
@@ -162,16 +162,16 @@ func (s *scenario) run(seed uint64) (o outcome) {
 	d, onset := s.newDisk(seed)
 	o.onset = onset
 	var tracker diskforecast.Tracker
-	var was rules.Severity
+	var was diagnose.Severity
 	var resolved int64
-	var last *testimony.Filling
+	var last *readings.Filling
 	for now := start; now < start+fortnight; now += step {
 		available := total - int64(d.advance(now, step))
 		if available <= 0 {
 			o.full = now
 			break
 		}
-		reading := tracker.Observe(now, testimony.Disk{Dir: "/data", Total: total, Available: available})
+		reading := tracker.Observe(now, readings.Disk{Dir: "/data", Total: total, Available: available})
 		if tracker.WantsListing(now) {
 			tracker.List(d.list())
 			reading.Filling = tracker.Filling()
@@ -183,15 +183,15 @@ func (s *scenario) run(seed uint64) (o outcome) {
 		if isUnchanged {
 			continue
 		}
-		severity := diagnose(now, reading)
-		if severity == rules.Warning && was == "" {
+		severity := severityOf(now, reading)
+		if severity == diagnose.Warning && was == "" {
 			o.warnings++
 		}
-		if was == rules.Critical {
+		if was == diagnose.Critical {
 			resolved = now
 		}
 		was = severity
-		if severity != rules.Critical {
+		if severity != diagnose.Critical {
 			continue
 		}
 		if resolved != 0 {
@@ -205,7 +205,7 @@ func (s *scenario) run(seed uint64) (o outcome) {
 	return o
 }
 
-func nameOf(f *testimony.Filler) string {
+func nameOf(f *readings.Filler) string {
 	switch {
 	case f == nil:
 		return "nothing"
@@ -216,10 +216,10 @@ func nameOf(f *testimony.Filler) string {
 }
 
 // diagnose returns the severity that the rules give a reading, or "".
-func diagnose(now int64, reading testimony.Disk) rules.Severity {
-	node := testimony.Node{ID: 1, Disks: &testimony.Disks{At: now, Dirs: []testimony.Disk{reading}}}
-	state := &rules.ClusterState{Health: new(health.Health), Testimony: testimony.Snapshot{1: {node}}}
-	for _, f := range rules.CheckState(state, now).Findings {
+func severityOf(now int64, reading readings.Disk) diagnose.Severity {
+	node := readings.Node{ID: 1, Disks: &readings.Disks{At: now, Dirs: []readings.Disk{reading}}}
+	state := &diagnose.ClusterState{Health: new(health.Health), Readings: readings.Snapshot{1: {node}}}
+	for _, f := range diagnose.CheckState(state, now).Findings {
 		if f.Kind == "diskFilling" {
 			return f.Severity
 		}

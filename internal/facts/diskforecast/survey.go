@@ -3,7 +3,7 @@ package diskforecast
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/readings"
 )
 
 // Listing is what a broker keeps on a disk. Sizes are in bytes.
@@ -125,7 +125,7 @@ func (s *survey) hasRates(now, maxAge int64) bool {
 	return s != nil && s.listings > 2 && now-s.listedAt <= maxAge
 }
 
-func (s *survey) add(now int64, l *Listing, d *testimony.Disk) {
+func (s *survey) add(now int64, l *Listing, d *readings.Disk) {
 	if now-s.listedAt > maxListingGap {
 		s.listings = 0
 	}
@@ -242,7 +242,7 @@ func (s *survey) fillsUnchecked(g *gauge, within float64) bool {
 }
 
 // filler returns what fills a disk that is forecast to be full in the given time, which may be 0 for no forecast.
-func (s *survey) filler(d *testimony.Disk, fullIn int64) *testimony.Filler {
+func (s *survey) filler(d *readings.Disk, fullIn int64) *readings.Filler {
 	grown := func(c *source) float64 { return float64(c.Bytes - c.firstBytes) }
 	if fullIn > 0 {
 		// A busy topic has a high write rate, and a topic in its daily cycle has grown. The source at fault has both, and room to continue.
@@ -261,7 +261,7 @@ func (s *survey) filler(d *testimony.Disk, fullIn int64) *testimony.Filler {
 	return s.describe(s.highest(func(c *source) float64 { return float64(c.Bytes) }), 0)
 }
 
-func (s *survey) mostFiles() *testimony.Filler {
+func (s *survey) mostFiles() *readings.Filler {
 	return s.describe(s.highest(func(c *source) float64 { return float64(c.Files) }), 0)
 }
 
@@ -279,11 +279,11 @@ func (s *survey) highest(score func(*source) float64) (best *source) {
 	return best
 }
 
-func (s *survey) describe(c *source, rate float64) *testimony.Filler {
+func (s *survey) describe(c *source, rate float64) *readings.Filler {
 	if c == nil {
 		return nil
 	}
-	f := &testimony.Filler{Topic: c.Name, Bytes: c.Bytes, Files: c.Files, Rate: int64(rate * second), Dirty: c.Dirty, IsCopying: c.IsCopying}
+	f := &readings.Filler{Topic: c.Name, Bytes: c.Bytes, Files: c.Files, Rate: int64(rate * second), Dirty: c.Dirty, IsCopying: c.IsCopying}
 	if c.Name == "" {
 		f.Stray = s.stray
 	}

@@ -8,7 +8,7 @@ package diskforecast
 import (
 	"math"
 
-	"github.com/kraftside/kraftside/internal/facts/testimony"
+	"github.com/kraftside/kraftside/internal/facts/readings"
 )
 
 const (
@@ -29,12 +29,12 @@ var never = math.Inf(1)
 type Tracker struct {
 	bytes, inodes gauge
 	survey        survey
-	last          testimony.Disk
+	last          readings.Disk
 	lastAt        int64
 }
 
 // Observe takes a reading of the disk's size, and returns it with its history and its forecast. It expects one at least every minute.
-func (t *Tracker) Observe(now int64, d testimony.Disk) testimony.Disk {
+func (t *Tracker) Observe(now int64, d readings.Disk) readings.Disk {
 	d.LastFull = t.last.LastFull
 	if d.IsFull() {
 		d.LastFull = now
@@ -42,7 +42,7 @@ func (t *Tracker) Observe(now int64, d testimony.Disk) testimony.Disk {
 	if d.Total <= 0 {
 		// A broker does not report the size of a directory that has filled up and gone offline.
 		hasFilled := t.last.Rate > 0 && t.last.Rate*(now-t.lastAt)/second >= t.last.Available
-		if d.Fault == testimony.DiskOffline && hasFilled {
+		if d.Fault == readings.DiskOffline && hasFilled {
 			d.LastFull = now
 		}
 		t.last.LastFull = d.LastFull
@@ -64,12 +64,12 @@ func (t *Tracker) Observe(now int64, d testimony.Disk) testimony.Disk {
 }
 
 // Filling returns the current outlook, or nil if the disk needs no attention.
-func (t *Tracker) Filling() *testimony.Filling {
+func (t *Tracker) Filling() *readings.Filling {
 	g := t.worst()
 	if g.level() == calm {
 		return nil
 	}
-	f := &testimony.Filling{IsUrgent: g.level() == urgent, OfInodes: g == &t.inodes, Since: g.since, FullAt: g.fullAt, Peak: int(100 * g.peak)}
+	f := &readings.Filling{IsUrgent: g.level() == urgent, OfInodes: g == &t.inodes, Since: g.since, FullAt: g.fullAt, Peak: int(100 * g.peak)}
 	if f.OfInodes {
 		f.Filler = t.survey.mostFiles()
 	} else {

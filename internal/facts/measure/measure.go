@@ -4,7 +4,7 @@
 // A lower bound can prove that a threshold was reached, but only an upper bound can prove that it was not.
 package measure
 
-import "github.com/kraftside/kraftside/internal/answer/humanize"
+import "github.com/kraftside/kraftside/internal/text/humanize"
 
 // Value is a non-negative quantity between a lower bound and an optional upper bound. The zero value is unknown.
 type Value struct {

@@ -1,6 +1,6 @@
 package storm
 
-import "github.com/kraftside/kraftside/internal/process/rowvalue"
+import "github.com/kraftside/kraftside/internal/platform/rowvalue"
 
 // These are the names of the store rows. The hourly counts have their own row, because they are large and change rarely.
 const (

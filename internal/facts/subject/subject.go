@@ -4,8 +4,8 @@ package subject
 import (
 	"strconv"
 
-	"github.com/kraftside/kraftside/internal/answer/humanize"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Kind is a type of subject. Released names are API.

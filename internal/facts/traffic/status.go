@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/facts/baseline"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Problem says why a topic's traffic is not known. It completes a sentence.

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/internal/facts/departure"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
+	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/rebalance/internal/episode"
 	"github.com/kraftside/kraftside/rebalance/internal/turnover"
 )

@@ -8,9 +8,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/answer/wording"
-	"github.com/kraftside/kraftside/internal/facts/clients"
 	"github.com/kraftside/kraftside/internal/facts/departure"
+	"github.com/kraftside/kraftside/internal/protocol/clients"
+	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
 // Member is a group member with its timeouts.

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/test/bench/traffic"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // fakeBrokers is the number of brokers that host the topics. They exist only as registrations, because one machine

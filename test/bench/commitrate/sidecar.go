@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/test/bench/process"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // sidecar is a ready sidecar on the first core.

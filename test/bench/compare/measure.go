@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/harness/jvm"
 )
 
 const (

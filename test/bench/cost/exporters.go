@@ -20,7 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kraftside/kraftside/test/bench/process"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // exporter is a program in one of its modes, and its results.

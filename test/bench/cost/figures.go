@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/test/bench/process"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // figures holds the results for one sidecar. Sizes are in bytes.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // topic is a topic that exactly one group consumes.

@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
 	"github.com/kraftside/kraftside/topichash"
 )

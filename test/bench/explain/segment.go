@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/internal/recordbatch"
+	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
+	"github.com/kraftside/kraftside/kafka"
 	metarecord "github.com/kraftside/kraftside/metadatalog/record"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/kraftside/kraftside/groups/record"
-	"github.com/kraftside/kraftside/internal/kafka"
+	"github.com/kraftside/kraftside/kafka"
 	metarecord "github.com/kraftside/kraftside/metadatalog/record"
 )
 

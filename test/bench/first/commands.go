@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/kraftside/kraftside/test/jvm"
+	"github.com/kraftside/kraftside/test/harness/jvm"
 )
 
 // command is a command line that a user would type during installation.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 func main() {

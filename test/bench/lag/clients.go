@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/platform/pause"
 )
 
 const partitions = 3

@@ -13,10 +13,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/process/config"
-	"github.com/kraftside/kraftside/sidecar"
-	"github.com/kraftside/kraftside/test/jvm"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/internal/app/sidecar"
+	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/test/harness/jvm"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // phase is how long the groups consume at each speed.

@@ -16,12 +16,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/internal/kafka"
-	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/serve/web"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/web"
-	"github.com/kraftside/kraftside/web/webtest"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
 // cluster is a set of sidecars whose groups have consumed for over an hour of simulated time.

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kraftside/kraftside/test/launch"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/launch"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 // Build compiles the sidecar's two binaries into dir as `make build` does, and returns the path of kraftside.
@@ -24,13 +24,13 @@ import (
 func Build(ctx context.Context, dir string) (binary string, err error) {
 	binary = filepath.Join(dir, "kraftside")
 	const commands = "github.com/kraftside/kraftside/cmd/"
-	b := exec.CommandContext(ctx, "go", "build", "-tags", "grpcnotrace,beside", "-o", dir+"/", commands+"kraftside", commands+"kraftside-run")
+	b := exec.CommandContext(ctx, "go", "build", "-tags", "grpcnotrace,beside", "-o", dir+"/", commands+"kraftside", commands+"sidecar")
 	b.Env = append(b.Environ(), "CGO_ENABLED=0")
 	b.Stderr = os.Stderr
 	if err := b.Run(); err != nil {
 		return "", fmt.Errorf("build the sidecar: %w", err)
 	}
-	return binary, nil
+	return binary, os.Rename(filepath.Join(dir, "sidecar"), binary+"-run")
 }
 
 // Kafka returns the flags that point a sidecar at the given brokers and controllers.

@@ -21,7 +21,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/bench/process"
 	"github.com/kraftside/kraftside/test/bench/traffic"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 const (

@@ -16,12 +16,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/kraftside/kraftside/internal/process/pause"
+	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/test/bench/traffic"
-	"github.com/kraftside/kraftside/test/groupmember"
-	"github.com/kraftside/kraftside/test/jvm"
-	"github.com/kraftside/kraftside/test/proxy"
-	"github.com/kraftside/kraftside/test/realkafka"
+	"github.com/kraftside/kraftside/test/harness/groupmember"
+	"github.com/kraftside/kraftside/test/harness/jvm"
+	"github.com/kraftside/kraftside/test/harness/proxy"
+	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
 const (

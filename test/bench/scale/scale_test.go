@@ -20,10 +20,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/findings"
-	"github.com/kraftside/kraftside/lag"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/test/bench/process"
-	"github.com/kraftside/kraftside/web"
 	"github.com/kraftside/kraftside/web/api"
 )
 

@@ -1,0 +1,45 @@
+package sidecar
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kraftside/kraftside/internal/collect/diskwatch"
+	"github.com/kraftside/kraftside/internal/platform/volume"
+	"github.com/kraftside/kraftside/internal/requests/backpressure"
+	"github.com/kraftside/kraftside/kafka"
+)
+
+func (s *Sidecar) newDiskWatcher() *diskwatch.Watcher {
+	c := diskwatch.Config{Node: s.node, Volumes: s.config.Volumes, View: s.View, Readings: s.readings, Broker: s.diskRequestors()}
+	if c.Volumes == nil {
+		c.Volumes = volume.Local{}
+	}
+	if s.node == kafka.NoNode {
+		return diskwatch.New(c)
+	}
+	if s.location.Dir != "" {
+		c.MetadataDir = filepath.Dir(s.location.Dir)
+		c.Dirs = append(c.Dirs, c.MetadataDir)
+	}
+	for _, dir := range s.config.Offsets.Dirs {
+		if dir = filepath.Clean(dir); !slices.Contains(c.Dirs, dir) {
+			c.Dirs = append(c.Dirs, dir)
+		}
+	}
+	return diskwatch.New(c)
+}
+
+func (s *Sidecar) newDiskRefresher() *diskwatch.Refresher {
+	return &diskwatch.Refresher{Broker: s.diskRequestors(), Readings: s.readings}
+}
+
+// diskRequestors returns nil if there is no connection to the brokers.
+func (s *Sidecar) diskRequestors() func(kafka.NodeID) kmsg.Requestor {
+	if s.clients.queries == nil {
+		return nil
+	}
+	return func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(s.clients.queries, id) }
+}

@@ -1,0 +1,79 @@
+package sidecar
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/alerting/alerts"
+	"github.com/kraftside/kraftside/internal/alerting/notify"
+	"github.com/kraftside/kraftside/internal/facts/health"
+	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+func (s *Sidecar) notifies() bool { return s.config.Notify.Enabled() && !s.isOneShot() }
+
+// notifyTasks returns the loops that evaluate and deliver alerts. They only read views, so they cannot delay the pipeline.
+func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
+	o := notify.Options{
+		Config: &s.config.Notify, Version: s.version, Dir: s.config.Store.Dir, Log: s.log, Count: s.meter.OnNotifications,
+	}
+	if s.config.Network != nil {
+		o.Transport = &http.Transport{DialContext: s.config.Network.DialContext, DisableKeepAlives: true}
+	}
+	n := notify.New(o)
+	s.notifier.Store(n)
+	rules := &alerts.Rules{
+		Config: &s.config.Notify, UIURL: notify.UIURL(s.config), Started: n.Started(),
+		ReportsCluster: s.server.handler.ReportsCluster, Diagnosis: s.server.handler.Diagnosis,
+		Checker: s.checker, Sender: n, PeerRecords: s.server.handler.PeerAlertRecords, GroupRules: s.groupRules,
+		Claims: &s.claims, PeerClaims: s.server.handler.PeerAlertClaims,
+		IsOnKubernetes: os.Getenv("KUBERNETES_SERVICE_HOST") != "", // the kubelet sets it in every container
+	}
+	tasks := map[string]func(context.Context){"alert evaluation": func(ctx context.Context) { s.evaluateAlerts(ctx, rules, n) }}
+	for name, send := range n.Senders() {
+		tasks["the "+name+" sender"] = send
+	}
+	return tasks
+}
+
+func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
+	var remaining time.Duration // until the groups are diagnosed again
+	for pause.For(ctx, minDiagnosisInterval) == nil {
+		remaining -= minDiagnosisInterval
+		cluster := cmp.Or(s.config.ClusterName, s.ClusterID())
+		if cluster == "" {
+			continue // the labels would change once the ID is known
+		}
+		v := s.server.handler.OwnedView()
+		// Many lagging groups slow the evaluation down, which must not delay the page for a broker.
+		if isDue := remaining < minDiagnosisInterval/2; !isDue && !rules.HasUnsentOutage(ctx, v, cluster, time.Now()) {
+			continue
+		}
+		o := rules.Observe(ctx, v, cluster, time.Now())
+		// Alerts whose owner has not responded by then are checked in the next evaluation.
+		lookups, cancel := context.WithTimeout(ctx, minDiagnosisInterval)
+		n.Update(o.Active, func(a *notify.Alert) notify.Status { return o.Status(lookups, a) })
+		cancel()
+		o.Publish(&s.notices)
+		remaining = s.diagnosisInterval(o.Unsteady, 1)
+	}
+}
+
+// alertRecords implements web.Options.AlertRecords.
+func (s *Sidecar) alertRecords() any {
+	if n := s.notifier.Load(); n != nil {
+		return n.Records()
+	}
+	return nil
+}
+
+// healthOf returns the cluster's health, or nil if the health check is quarantined.
+func (s *Sidecar) healthOf(v *pipeline.View) (h *health.Health) {
+	s.guard.Retry(fault.Subject{Component: fault.Health}, func() { h = s.health.Of(v.Image, v.BrokerConfigs) })
+	return h
+}

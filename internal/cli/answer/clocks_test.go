@@ -1,0 +1,48 @@
+package answer
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/text/display"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// Timestamps from skewed clocks never produce a negative age, and the output names the brokers whose clocks are off.
+func TestClocksThatDiffer(t *testing.T) {
+	const hour = 3_600_000
+	s := NewStatus(&api.Status{
+		Groups: api.GroupsStatus{Scope: pipeline.All},
+		Health: &api.Health{
+			BrokersDown: []api.BrokerDown{{Broker: 1, Since: new(api.Time(2 * hour))}, {Broker: 2, Since: new(api.Time(hour / 2))}},
+			ClocksOff:   []api.ClockOff{{Broker: 3, BehindMs: 3 * hour}, {Broker: 4, BehindMs: -61_000}},
+			Assumed:     "a default is assumed",
+		},
+		OpenRebalances: []api.OpenRebalance{{Group: "g", Epoch: 2, StartedAt: 2 * hour}},
+	}, false)
+	text := display.NewText(&display.Output{Format: display.WideFormat})
+	text.Now = time.UnixMilli(hour)
+	s.Text(text)
+	for _, row := range []string{
+		"Broker 1 is down (since 02:00 UTC)", "Broker 2 is down (since 00:30 UTC)",
+		"Broker 3's clock is 3 h behind the controllers' clocks", "Broker 4's clock is 1 min 1 s ahead of the controllers' clocks",
+	} {
+		require.Contains(t, string(text.Bytes()), "  warning   "+row+"\n")
+	}
+	require.Contains(t, string(text.Bytes()), `
+a default is assumed
+
+1 rebalance in progress
+  g   epoch 2   -   waiting for a target assignment
+`)
+	require.NotContains(t, string(text.Bytes()), "-1 h")
+
+	text.Reset()
+	r := &api.Rebalance{Type: "consumer", Epoch: 2, StartedAt: 2 * hour, CompletedAt: new(api.Time(hour))}
+	require.Empty(t, outcome(text, r), "with skewed clocks, the end precedes the start")
+	r.CompletedAt = nil
+	require.Equal(t, "in progress", outcome(text, r))
+}

@@ -1,0 +1,30 @@
+package ask
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// BrokerIDs returns the sorted IDs of the brokers that any server knows as registered.
+func (c *Client) BrokerIDs(ctx context.Context) (ids []kafka.NodeID, err error) {
+	results := each(ctx, c, func(ctx context.Context, s *server) (l api.BrokerList, err error) {
+		_, err = c.get(ctx, s, "/brokers", nil, &l)
+		return l, err
+	})
+	lists, _, err := split(results)
+	for _, l := range lists {
+		for _, b := range l.Brokers {
+			ids = append(ids, b.Broker)
+		}
+	}
+	if isNotFound(err) { // an older sidecar has no list of brokers
+		for _, p := range c.offsetsTopic(ctx) {
+			ids, err = append(ids, p.Replicas...), nil
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), err
+}

@@ -1,0 +1,97 @@
+package ask
+
+import (
+	"context"
+	"net/url"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// Past selects a part of the history. Zero fields select the server's defaults.
+type Past struct {
+	Group            *string    // a group ID can be empty
+	Subject          subject.ID // a broker or the cluster, instead of Group
+	Incident         string
+	At, Since, Until time.Time
+}
+
+func (p *Past) values() url.Values {
+	q := url.Values{}
+	for name, at := range map[string]time.Time{"at": p.At, "since": p.Since, "until": p.Until} {
+		if !at.IsZero() {
+			q.Set(name, at.UTC().Format(time.RFC3339Nano))
+		}
+	}
+	if p.Group != nil {
+		q.Set("group", *p.Group)
+	}
+	if !p.Subject.IsGroup() {
+		q.Set(p.Subject.Parameter())
+	}
+	if p.Incident != "" {
+		q.Set("incident", p.Incident)
+	}
+	return q
+}
+
+// Lag returns a group's lag between two times, oldest first.
+func (c *Client) Lag(ctx context.Context, which Past) ([]api.LagSpan, error) {
+	lists, _, err := split(each(ctx, c, func(ctx context.Context, s *server) ([]api.LagSpan, error) {
+		var h api.LagHistory
+		if _, err := c.get(ctx, s, "/lag", which.values(), &h); !isNotFound(err) { // earlier releases record no lag
+			return h.Spans, err
+		}
+		return nil, nil
+	}))
+	return api.JoinLagSpans(lists...), err
+}
+
+// Rates returns a group's traffic during about the last hour, oldest first, from the server that has measured the most of it.
+func (c *Client) Rates(ctx context.Context, group string) (longest []api.RateSpan, err error) {
+	q := url.Values{"group": {group}, "detail": {"true"}}
+	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.LagDetail, error) {
+		var h api.LagHistory
+		if _, err := c.get(ctx, s, "/lag", q, &h); !isNotFound(err) { // earlier releases record no lag
+			return h.Detail, err
+		}
+		return nil, nil
+	}))
+	for _, detail := range all {
+		if detail != nil && len(detail.Rates) > len(longest) {
+			longest = detail.Rates
+		}
+	}
+	return longest, err
+}
+
+// Report returns the report of the server that reaches the most peers, because texts cannot be merged.
+func (c *Client) Report(ctx context.Context, which Past) (best *api.Report, err error) {
+	if err := c.checkSameCluster(ctx); err != nil {
+		return nil, err
+	}
+	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.Report, error) {
+		if !which.Subject.IsGroup() { // an earlier release would ignore the subject, and report on all groups
+			if _, err := c.get(ctx, s, "/diagnosis", nil, new(api.SubjectDiagnosis)); isUnknownRoute(err) {
+				return nil, err
+			}
+		}
+		r := new(api.Report)
+		_, err := c.get(ctx, s, "/report", which.values(), r)
+		return r, err
+	}))
+	if isUnknownRoute(err) && !which.Subject.IsGroup() {
+		return nil, cli.Errorf(cli.Failed, "report: this instance's version reports only on groups; upgrade it")
+	}
+	if isUnknownRoute(err) {
+		return nil, cli.Errorf(cli.Failed, "report: this instance's version cannot write reports; upgrade it")
+	}
+	for _, r := range all {
+		if best == nil || len(r.Missing) < len(best.Missing) {
+			best = r
+		}
+	}
+	return best, err
+}

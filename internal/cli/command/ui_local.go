@@ -1,0 +1,140 @@
+package command
+
+import (
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/json"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/cli/answer"
+	"github.com/kraftside/kraftside/internal/serve/web"
+	"github.com/kraftside/kraftside/internal/text/display"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// localPath is the prefix of the routes that read the application's side. internal/serve/ui/src/local.ts calls them.
+const localPath = "/-/local/"
+
+// localRoutes lets the web UI run explain with the user's kubeconfig, or with a log. Other users of the machine can reach the port, so
+// the routes need a token.
+type localRoutes struct {
+	// flags selects the cluster, unless there are several targets, and may disable quotes. podsFlags says where the consumers run.
+	flags, podsFlags, targets []string
+	now                       func() time.Time
+
+	token string
+	// ticket can be exchanged for the token once, until ticketExpiry. It is for the browser's command line, which other users can read.
+	ticket       string
+	ticketExpiry time.Time
+	isSpent      atomic.Bool
+	running      chan struct{}
+}
+
+// ticketLifetime leaves a browser time to start. If it never opens the URL, the ticket must not stay valid in the process list.
+const ticketLifetime = time.Minute
+
+func newLocalRoutes(flags, podsFlags, targets []string, now func() time.Time) *localRoutes {
+	return &localRoutes{
+		flags: flags, podsFlags: podsFlags, targets: targets, now: now, running: make(chan struct{}, 1),
+		token: rand.Text(), ticket: rand.Text(), ticketExpiry: now().Add(ticketLifetime),
+	}
+}
+
+// redeemTicket reports whether a request presents the ticket while it is valid, and spends the ticket if so.
+func (l *localRoutes) redeemTicket(r *http.Request) bool {
+	return presents(r, l.ticket) && l.now().Before(l.ticketExpiry) && !l.isSpent.Swap(true)
+}
+
+func (l *localRoutes) mount(page http.Handler) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/", page)
+	mux.HandleFunc("POST "+localPath+"token", func(w http.ResponseWriter, r *http.Request) {
+		if presents(r, l.token) || l.redeemTicket(r) {
+			respond(w, http.StatusOK, l.token)
+		} else {
+			refuse(w, http.StatusForbidden, "forbidden", "open the URL that kraftside ui has printed")
+		}
+	})
+	mux.HandleFunc("POST "+localPath+"explain", l.explain)
+	return mux
+}
+
+func presents(r *http.Request, secret string) bool {
+	return subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+secret)) == 1
+}
+
+func respond(w http.ResponseWriter, status int, v any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(v) // the browser may have disconnected
+}
+
+func refuse(w http.ResponseWriter, status int, code, message string) {
+	respond(w, status, api.Error{Error: api.ErrorBody{Code: code, Message: message}})
+}
+
+// explain responds with an api.Answer. With the parameter log, the body is a log or a thread dump. Otherwise the pods are read.
+func (l *localRoutes) explain(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	if !presents(r, l.token) {
+		refuse(w, http.StatusForbidden, "forbidden", "open the URL that kraftside ui has printed")
+		return
+	}
+	line := slices.Concat([]string{"explain", "--output=json"}, l.flags)
+	if l.targets != nil && !slices.Contains(l.targets, q.Get("target")) {
+		refuse(w, http.StatusNotFound, "notFound", "no such target")
+		return
+	} else if l.targets != nil {
+		line = append(line, "--target="+q.Get("target"))
+	}
+	if q.Has("log") {
+		line = append(line, "--client-log=-")
+	} else {
+		line = append(append(line, "--pods"), l.podsFlags...)
+	}
+	l.run(w, r, line)
+}
+
+// run responds with the answer of an explain command for the request's group. Only one command runs at a time.
+func (l *localRoutes) run(w http.ResponseWriter, r *http.Request, line []string) {
+	q := r.URL.Query()
+	select {
+	case l.running <- struct{}{}:
+		defer func() { <-l.running }()
+	case <-r.Context().Done():
+		return
+	}
+	offset, _ := strconv.Atoi(q.Get("utcOffset")) // minutes; the default is UTC
+	zone := time.UTC
+	if offset != 0 {
+		zone = time.FixedZone(l.now().In(time.FixedZone("", offset*60)).Format("UTC-07:00"), offset*60)
+	}
+	var result any
+	err := execute(r.Context(), append(line, "--", q.Get("group")), r.Body, &display.Output{
+		Out: io.Discard, Err: io.Discard, Now: l.now, Clock: humanize.Clock{Now: l.now(), Zone: zone}, OnPrint: func(v any) { result = v },
+	})
+	if e, isExplanation := result.(*answer.Explanation); isExplanation {
+		respond(w, http.StatusOK, e.Answer)
+	} else if err != nil {
+		refuse(w, http.StatusBadGateway, "unreachable", err.Error())
+	}
+}
+
+// withRecordedPods lets the demo's web UI run explain --pods. server is the demo's own address, so the command reads the recorded pods
+// instead of the user's kubeconfig, and the route needs no token.
+func withRecordedPods(page http.Handler, server string) http.Handler {
+	l := newLocalRoutes(nil, nil, nil, time.Now)
+	mux := http.NewServeMux()
+	mux.Handle("/", page)
+	mux.Handle("GET /-/recorded-pods", web.ForThisHost(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		l.run(w, r, []string{"explain", "--output=json", "--pods", "--server=" + server})
+	})))
+	return mux
+}

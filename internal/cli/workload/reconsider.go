@@ -1,0 +1,103 @@
+package workload
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// This file runs the rules' hypotheses about pods on this machine, for the findings of an instance that has not used the pods.
+
+// problemOf describes a finding for the rules. g is nil for a past incident.
+func (w *Workload) problemOf(g *api.Group, f *api.Finding) *diagnose.Problem {
+	p := &diagnose.Problem{
+		Kind: diagnose.Kind(f.Kind), Severity: diagnose.Severity(f.Severity), Symptom: symptomOf(f), Now: w.Now, Until: w.Until,
+		HasLostMembers: f.Supports("membersLost"),
+	}
+	if g == nil {
+		return p
+	}
+	p.HasMembers = len(g.Members) > 0
+	for i := range g.Members {
+		if isAffected(&g.Members[i], f) {
+			p.Affected = append(p.Affected, g.Members[i].MemberID)
+		}
+	}
+	for _, l := range cmp.Or(g.Lag, new(api.GroupLag)).Partitions {
+		if l.CommittedAt != nil && l.AgeMs != nil {
+			p.Commits = append(p.Commits, diagnose.LastCommit{At: int64(*l.CommittedAt), WaitingSince: w.Now - *l.AgeMs})
+		}
+	}
+	return p
+}
+
+// candidatesOf reverses the API form of a differential, which may be nil.
+func candidatesOf(d *api.Differential) (all []rootcause.Candidate) {
+	for i, c := range cmp.Or(d, new(api.Differential)).Candidates {
+		all = append(all, rootcause.Candidate{
+			Cause: c.Cause, Title: c.Title, Verdict: rootcause.Verdict(c.Verdict), Evidence: c.Evidence, Confirm: c.Confirm,
+			IsProven: i == 0 && d.Proven, IsSuspect: slices.Contains(d.Suspects, c.Cause),
+		})
+	}
+	return all
+}
+
+// reconsiderGroup adds the pods to the findings that an instance would have compared with them.
+func (w *Workload) reconsiderGroup(g *api.Group) {
+	all, lead := g.Diagnosis.Findings, Lead(g.Diagnosis)
+	for i := range all {
+		if f := &all[i]; f.Answer != nil && (f.Differential != nil || f == lead && symptomOf(f) != "") {
+			w.reconsider(g, f)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b api.Finding) int {
+		return diagnose.Severity(a.Severity).Compare(diagnose.Severity(b.Severity))
+	})
+}
+
+// reconsider copies the rules' conclusion into a finding.
+func (w *Workload) reconsider(g *api.Group, f *api.Finding) {
+	c := diagnose.Reconsider(&diagnose.Earlier{
+		Problem: *w.problemOf(g, f), Place: rootcause.Place(f.Place), Candidates: candidatesOf(f.Differential), IsIgnored: g.Ignored,
+		ClientEvent: f.ClientEvent,
+	}, w.facts)
+	f.Severity, f.Pods = string(c.Severity), api.NewPodReference(c.Pods)
+	if c.Next != "" {
+		setStep(f, c.Next, "")
+	}
+	if c.Next != "" && c.Pods == nil { // the pods make the earlier fix harmful
+		f.Remedy, f.Instruction, f.Command = c.Next, "", ""
+	}
+	if c.Clause == "" {
+		return
+	}
+	if f.Place != string(c.Place) {
+		f.Place, f.PlaceEvidence = string(c.Place), ""
+		setPart(f, shortanswer.Where, &f.Answer.Where, c.Place.Sentence())
+	}
+	f.Confidence, f.Summary = "likely", f.Answer.What+", probably because "+c.Clause
+	f.Differential = &api.Differential{Symptom: string(symptomOf(f)), Cause: &f.Pods.Cause}
+	for _, one := range c.Candidates {
+		f.Differential.Candidates = append(f.Differential.Candidates, api.Candidate{
+			Cause: one.Cause, Title: one.Title, Verdict: string(one.Verdict), Evidence: one.Evidence, Confirm: one.Confirm,
+		})
+	}
+}
+
+// ExplainPast sets the report's cause if the pods explain a past incident, which may be nil. The incident keeps its own diagnosis.
+func (r *Report) ExplainPast(i *api.Incident) {
+	if r.w == nil || i == nil {
+		return
+	}
+	earlier := &diagnose.Earlier{Problem: *r.w.problemOf(nil, &i.Finding), Place: rootcause.Place(i.Finding.Place)}
+	if i.Cause != "" {
+		earlier.Candidates = []rootcause.Candidate{{Cause: i.Cause, Verdict: rootcause.Supported}}
+	}
+	if c := diagnose.Reconsider(earlier, r.w.facts); c.Clause != "" {
+		r.Cause = r.w.nameCause(api.NewPodReference(c.Pods), c.Next)
+	}
+}

@@ -1,0 +1,24 @@
+package contact
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/kafka"
+)
+
+func TestSilenceOutlastsTheBrokerThatShowedIt(t *testing.T) {
+	still := readings.Contact{State: readings.Responds, At: 2, StillSince: 1}
+	asked, other := &node{role: role{id: 1}, contact: still}, &node{role: role{id: 2}, contact: still, offset: 7, offsetAt: 1}
+	asked.contact.Quorum = readings.Hangs
+	w := &Watcher{nodes: map[role]*node{asked.role: asked, other.role: other}}
+
+	w.take(asked, nil, plan{}, &result{state: readings.Refuses, offset: kafka.UnknownOffset})
+	assert.Empty(t, asked.contact.Quorum)
+	assert.Equal(t, readings.Hangs, other.contact.Quorum)
+
+	w.take(other, nil, plan{}, &result{state: readings.Responds, offset: 8})
+	assert.Empty(t, other.contact.Quorum)
+}

@@ -1,0 +1,364 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/kraftside/kraftside/internal/config/grouprules"
+	"github.com/kraftside/kraftside/internal/platform/textfile"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+)
+
+// ruleKind holds what differs between the rules for groups and the rules for topics.
+type ruleKind struct {
+	section string
+	// objectiveKey is the key of the objective, and objective returns its field.
+	objectiveKey string
+	objective    func(*grouprules.Rule) **time.Duration
+	// reservedLabel is reserved in addition to reservedLabels. Released group rules may have a label named topic.
+	reservedLabel string
+}
+
+var (
+	groupRules = &ruleKind{"groups", "max-lag", func(r *grouprules.Rule) **time.Duration { return &r.MaxLag }, ""}
+	topicRules = &ruleKind{"topics", "max-silence", func(r *grouprules.Rule) **time.Duration { return &r.MaxSilence }, "topic"}
+)
+
+func (k *ruleKind) settingKey() string { return k.section + ".rules" }
+
+// These limits bound the time to match a new group, and the size of every series and notification that carries labels.
+const (
+	maxRules      = 1000
+	maxMatchBytes = 1024
+	maxLabelNames = 20 // in all rules together, because a group can match them all
+	maxNameBytes  = 63
+	maxValueBytes = 256
+)
+
+// reservedLabels are the labels of notifications, of kraftside_group_info and of every Prometheus target, and the
+// labels that Prometheus reserves for histograms and summaries.
+var reservedLabels = []string{
+	"alertname", "broker", "cluster", "group", "instance", "job", "kafka_cluster", "kind", "le", "quantile", "severity",
+}
+
+// ruleList is the value of groups.rules or topics.rules. In a flag or an environment variable, it is YAML or JSON text.
+type ruleList struct {
+	target *[]grouprules.Rule
+	kind   *ruleKind
+}
+
+func (l *ruleList) form() string { return "RULES" }
+
+func (l *ruleList) set(texts []string) error {
+	text := textfile.Plain([]byte(strings.Join(texts, "\n")))
+	var root yaml.Node
+	if err := yaml.Unmarshal(text, &root); err != nil {
+		return rulesError{fmt.Errorf("is not valid YAML or JSON: %w", textfile.YAMLError(text, err))}
+	}
+	if len(root.Content) == 0 {
+		*l.target = nil
+		return nil
+	}
+	if problems := l.parse(root.Content[0]); len(problems) > 0 {
+		return rulesError{fmt.Errorf("is invalid at line %d of its value: %s", problems[0].line, problems[0].text)}
+	}
+	return nil
+}
+
+// parse sets the rules from a YAML sequence, unless it finds problems.
+func (l *ruleList) parse(n *yaml.Node) []ruleProblem {
+	p := ruleParser{kind: l.kind, labelNames: map[string]bool{}}
+	var rules []grouprules.Rule
+	switch {
+	case isNull(n):
+	case n.Kind != yaml.SequenceNode:
+		p.fail(n, "expected a list of rules, such as [{match: ^payments-, labels: {team: payments}}]")
+	case len(n.Content) > maxRules:
+		p.fail(n, "there are %d rules, and the limit is %d", len(n.Content), maxRules)
+	default:
+		for i, item := range n.Content {
+			p.where = fmt.Sprintf("rule %d: ", i+1)
+			rules = append(rules, p.rule(target(item)))
+		}
+	}
+	if len(p.problems) == 0 {
+		*l.target = rules
+	}
+	return p.problems
+}
+
+// node returns a sequence with one rule per line.
+func (l *ruleList) node() *yaml.Node {
+	list := &yaml.Node{Kind: yaml.SequenceNode}
+	if len(*l.target) == 0 {
+		list.Style = yaml.FlowStyle
+	}
+	add := func(to *yaml.Node, key string, value *yaml.Node) {
+		to.Content = append(to.Content, textNode(key), value)
+	}
+	for _, r := range *l.target {
+		rule := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+		add(rule, "match", textNode(r.Match.String()))
+		if len(r.Labels) > 0 {
+			labels := &yaml.Node{Kind: yaml.MappingNode}
+			for _, name := range slices.Sorted(maps.Keys(r.Labels)) {
+				add(labels, name, textNode(r.Labels[name]))
+			}
+			add(rule, "labels", labels)
+		}
+		if objective := *l.kind.objective(&r); objective != nil {
+			add(rule, l.kind.objectiveKey, textNode(durationText(*objective)))
+		}
+		if r.Ignore != nil {
+			add(rule, "ignore", &yaml.Node{Kind: yaml.ScalarNode, Value: strconv.FormatBool(*r.Ignore)})
+		}
+		list.Content = append(list.Content, rule)
+	}
+	return list
+}
+
+// line returns the rules as one line of YAML, or "" if there are none.
+func (l *ruleList) line() string {
+	if len(*l.target) == 0 {
+		return ""
+	}
+	n := l.node()
+	n.Style = yaml.FlowStyle
+	text, _ := yaml.Marshal(n) // the nodes hold only valid UTF-8
+	return strings.TrimSpace(string(text))
+}
+
+type ruleProblem struct {
+	line int
+	text string
+}
+
+// ruleParser collects the problems of one list of rules.
+type ruleParser struct {
+	kind       *ruleKind
+	where      string // prefix that names the current rule
+	labelNames map[string]bool
+	problems   []ruleProblem
+}
+
+func (p *ruleParser) fail(at *yaml.Node, format string, args ...any) {
+	p.problems = append(p.problems, ruleProblem{at.Line, p.where + fmt.Sprintf(format, args...)})
+}
+
+// entries calls visit for each entry of a mapping, and reports repeated keys.
+func (p *ruleParser) entries(mapping *yaml.Node, visit func(key, value *yaml.Node)) {
+	seen := map[string]int{}
+	for key, value := range merged(mapping) {
+		if line := seen[key.Value]; line != 0 {
+			p.fail(key, "%s is already set on line %d", quoteName(key.Value), line)
+			continue
+		}
+		seen[key.Value] = key.Line
+		visit(key, target(value))
+	}
+}
+
+func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
+	ruleKeys, objective := []string{"match", "labels", p.kind.objectiveKey, "ignore"}, p.kind.objective(&r)
+	if n.Kind != yaml.MappingNode {
+		p.fail(n, "expected a mapping with the keys %s", humanize.And(ruleKeys))
+		return r
+	}
+	before := len(p.problems)
+	p.entries(n, func(key, value *yaml.Node) {
+		switch {
+		case !slices.Contains(ruleKeys, key.Value):
+			hint := "valid keys are " + humanize.And(ruleKeys)
+			if near := closest(key.Value, ruleKeys, "."); near != "" {
+				hint = "did you mean " + near + "?"
+			}
+			p.fail(key, "unknown key %s; %s", quoteName(key.Value), hint)
+		case isNull(value):
+		case key.Value == "labels":
+			r.Labels = p.labels(value)
+		case value.Kind != yaml.ScalarNode:
+			p.fail(value, "%s is a list or a mapping; expected one value, in quotes if it starts with [ or {", key.Value)
+		case key.Value == "match":
+			r.Match = p.match(value)
+		case key.Value == p.kind.objectiveKey:
+			*objective = p.objective(key, value)
+		default:
+			r.Ignore = new(bool)
+			p.scalar(key, value, boolean(r.Ignore))
+		}
+	})
+	switch {
+	case len(p.problems) > before: // the problem may explain what is missing
+	case r.Match == nil:
+		p.fail(n, "match is required; use .* to match all %s", p.kind.section)
+	case len(r.Labels) == 0 && *objective == nil && r.Ignore == nil:
+		p.fail(n, "the rule has no effect; set labels, %s or ignore", p.kind.objectiveKey)
+	}
+	return r
+}
+
+func (p *ruleParser) objective(key, n *yaml.Node) *time.Duration {
+	d := new(time.Duration)
+	p.scalar(key, n, duration(d))
+	if *d > 0 && *d < time.Second {
+		p.fail(n, "%s is %q; expected at least 1s, or 0 for no objective", key.Value, n.Value)
+	}
+	return d
+}
+
+func (p *ruleParser) scalar(key, n *yaml.Node, v value) {
+	if err := v.set([]string{n.Value}); err != nil {
+		p.fail(n, "%s %v", key.Value, err)
+	}
+}
+
+// match returns nil if the expression is empty or invalid.
+func (p *ruleParser) match(n *yaml.Node) *regexp.Regexp {
+	switch {
+	case n.Value == "":
+		return nil
+	case len(n.Value) > maxMatchBytes:
+		p.fail(n, "match is %d bytes long, and the limit is %d", len(n.Value), maxMatchBytes)
+		return nil
+	case strings.ContainsFunc(n.Value, unicode.IsControl):
+		// A block scalar ends in a newline, and "\b" in double quotes is a backspace. Neither would ever match.
+		p.fail(n, "match is %q, which has a line break or a control character; write it on one line, in single quotes", n.Value)
+		return nil
+	}
+	re, err := regexp.Compile(n.Value)
+	if err != nil {
+		p.fail(n, "match is %q; expected a regular expression (RE2), such as ^payments-: %s", n.Value,
+			strings.TrimPrefix(err.Error(), "error parsing regexp: "))
+	}
+	return re
+}
+
+func (p *ruleParser) labels(n *yaml.Node) map[string]string {
+	if n.Kind != yaml.MappingNode {
+		p.fail(n, "labels is not a mapping; expected names and values, such as {team: payments}")
+		return nil
+	}
+	labels := map[string]string{}
+	p.entries(n, func(key, value *yaml.Node) {
+		name := key.Value
+		switch {
+		case !grouprules.IsLabelName(name) || len(name) > maxNameBytes:
+			p.fail(key, "%s is not a valid label name; expected up to %d ASCII letters, digits and underscores, "+
+				"not starting with a digit", quoteName(name), maxNameBytes)
+		case strings.HasPrefix(name, "__") || slices.Contains(reservedLabels, name) || name == p.kind.reservedLabel:
+			p.fail(key, "the label name %s is reserved for notifications and metrics; choose another name", name)
+		case value.Kind != yaml.ScalarNode || isNull(value):
+			p.fail(key, "label %s has no text value; use '' to keep later rules from setting it", name)
+		case len(value.Value) > maxValueBytes:
+			p.fail(value, "label %s is %d bytes long, and the limit is %d", name, len(value.Value), maxValueBytes)
+		case strings.Contains(value.Value, ",") || humanize.ActsOnTerminal(value.Value):
+			// A comma separates the labels of a filter.
+			p.fail(value, "label %s is %q; a value cannot contain commas or unprintable characters", name, value.Value)
+		case !p.labelNames[name] && len(p.labelNames) == maxLabelNames:
+			p.fail(key, "label %s exceeds the limit of %d different label names in all rules", name, maxLabelNames)
+		default:
+			p.labelNames[name], labels[name] = true, strings.TrimSpace(value.Value)
+		}
+	})
+	return labels
+}
+
+// rulesError is a problem with the value of groups.rules or topics.rules.
+type rulesError struct{ error }
+
+// OnlyRulesInvalid reports whether err, an error of Load or of a RulesFile, concerns nothing but the rules.
+func OnlyRulesInvalid(err error) bool {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return !slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return !OnlyRulesInvalid(e) })
+	}
+	_, is := errors.AsType[rulesError](err)
+	return is
+}
+
+// Rules holds the values of groups.rules and topics.rules.
+type Rules struct{ Groups, Topics []grouprules.Rule }
+
+// List returns the rules in the form that matches names, or nil if there are none.
+func (r Rules) List() *grouprules.List { return grouprules.NewWithTopics(r.Groups, r.Topics) }
+
+// Rules returns the rules for groups and topics.
+func (c *Config) Rules() Rules { return Rules{c.Groups.Rules, c.Topics.Rules} }
+
+// RuleHints describes the valid rules that probably do not do what their author meant.
+func (c *Config) RuleHints() []string {
+	hints := append(groupRules.hints(c.Groups.Rules), topicRules.hints(c.Topics.Rules)...)
+	switch {
+	case len(c.Topics.Rules) == 0:
+	case !c.Topics.Traffic:
+		hints = append(hints, "topics.rules has no effect, because topics.traffic is false")
+	case c.Lag.Source == LagNone:
+		hints = append(hints, "topics.rules has no effect, because lag.source is none")
+	}
+	return hints
+}
+
+func (k *ruleKind) hints(rules []grouprules.Rule) (hints []string) {
+	for i, rule := range rules {
+		if hint := rule.Hint(); hint != "" {
+			hints = append(hints, fmt.Sprintf("%s: rule %d (%s): %s", k.settingKey(), i+1, rule.Match, hint))
+		}
+	}
+	return hints
+}
+
+// RulesFile detects changes to the rules in a configuration file. It is not safe for concurrent use.
+type RulesFile struct {
+	Path string
+
+	latest  fileContent // result of the previous read
+	settled bool        // Poll has reported latest
+}
+
+// fileContent is the result of reading a file, in a comparable form.
+type fileContent struct {
+	read          bool
+	text, failure string
+}
+
+// Poll reads the file, and reports each version of it once, with its rules or its errors. It waits until two
+// consecutive calls have read the same content, because a file that is being written may be valid but incomplete. An
+// error anywhere in the file is reported, because a misspelled section would otherwise remove all rules.
+func (f *RulesFile) Poll() (rules Rules, isNew bool, err error) {
+	b, err := textfile.Read(f.Path, maxFile)
+	now := fileContent{read: true, text: string(b)}
+	if err != nil {
+		now.failure = err.Error()
+	}
+	if now != f.latest {
+		f.latest, f.settled = now, false
+		return Rules{}, false, nil
+	}
+	if f.settled {
+		return Rules{}, false, nil
+	}
+	f.settled = true
+	c := Default()
+	if err == nil {
+		err = newKeys(c.settings()).parseFile(f.Path, textfile.Plain(b))
+	}
+	return c.Rules(), true, err
+}
+
+// RulesFromEnvironment returns the rules in KRAFTSIDE_GROUPS_RULES, for commands that read files. Those see no traffic, so
+// topic rules do not apply. getenv is os.Getenv.
+func RulesFromEnvironment(getenv func(string) string) (rules []grouprules.Rule, err error) {
+	name := variable(groupRules.settingKey())
+	if err := (&ruleList{&rules, groupRules}).set([]string{unquoted(getenv(name))}); err != nil {
+		return nil, fmt.Errorf("%s %w", name, err)
+	}
+	return rules, nil
+}

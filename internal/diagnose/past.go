@@ -1,0 +1,97 @@
+package diagnose
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
+	"github.com/kraftside/kraftside/rebalance"
+)
+
+// past diagnoses the group as of earlier times, from what its retained records show. It returns the observations that have a
+// finding.
+func (d *diagnosis) past() (found []incident.Observation) {
+	for _, at := range d.eventTimes() {
+		if then := d.asOf(at); then.runLookingBack() {
+			found = append(found, then.pastObservation())
+		}
+	}
+	for _, p := range d.baseline.Pauses {
+		if then := d.asOf(p.Until); then.addPause(&p) {
+			found = append(found, then.pastObservation())
+		}
+	}
+	return found
+}
+
+// pastObservation is like observation, for findings that have had no inquiry, and whose commands are no longer safe to run.
+func (d *diagnosis) pastObservation() incident.Observation {
+	for i := range d.Findings {
+		f := &d.Findings[i]
+		f.draft = f.Text
+		f.Parts.Add(shortanswer.What, shortanswer.Essential, f.Text.Summary)
+		f.Parts.Add(shortanswer.Where, shortanswer.Essential, f.Place.Sentence())
+		f.Parts.Add(shortanswer.Why, shortanswer.Essential, f.Text.Evidence)
+		f.Parts.Add(shortanswer.Why, shortanswer.Detail, f.Text.Detail)
+		f.Parts.Add(shortanswer.Next, shortanswer.Essential, f.Text.Remedy)
+	}
+	return d.observation()
+}
+
+// eventTimes returns the times at which a rule that looks back may have had a new finding, oldest first.
+func (d *diagnosis) eventTimes() (times []int64) {
+	for i := 0; i+evictionDepartures <= len(d.rebalances); i++ {
+		times = append(times, d.rebalances[i].StartedAt)
+	}
+	for i := range d.events {
+		times = append(times, min(d.events[i].Last+rejoinWait, d.now))
+	}
+	for _, t := range d.Takeovers {
+		times = append(times, t.Last)
+	}
+	slices.Sort(times)
+	return slices.Compact(times)
+}
+
+// asOf returns the facts that records had shown by a past time. It has no lag and no committed offsets.
+func (d *diagnosis) asOf(at int64) *diagnosis {
+	newer := sort.Search(len(d.rebalances), func(i int) bool { return d.rebalances[i].StartedAt <= at })
+	isOmitted := func(e groups.OffsetEvent) bool {
+		// Only the rates at the time would tell a member's rewind from the few messages that any rebalance repeats.
+		return e.Last > at || e.Kind == groups.OffsetsRewound && e.HadMembers && !e.Oscillates()
+	}
+	return &diagnosis{
+		Group: d.Group, now: at, topics: d.topics, noMetadata: d.noMetadata, offline: d.offline, baseline: d.baseline,
+		rebalances: d.rebalances[newer:], settings: d.settings, surroundings: d.surroundings,
+		events: slices.DeleteFunc(slices.Clone(d.events), isOmitted),
+	}
+}
+
+// runLookingBack checks the rules that look back, and reports whether any has a finding.
+func (d *diagnosis) runLookingBack() bool {
+	for _, d.rule = range schedule() {
+		if d.rule.LooksBack {
+			d.rule.Check(d)
+		}
+	}
+	return len(d.Findings) > 0
+}
+
+// addPause reports a past pause as the finding that a running instance would have had, unless it was the group's habit.
+func (d *diagnosis) addPause(p *baseline.Pause) bool {
+	if e := d.baseline.Expect(p.Topic, p.From, !p.WasEmpty); p.Until-p.From < e.Normal || e.Habit == baseline.Scheduled {
+		return false
+	}
+	if d.rule = defined[anyStall]; p.WasEmpty {
+		d.rule = defined["noConsumers"]
+	}
+	f := Finding{
+		Severity: Critical, Confidence: rebalance.Likely, Partitions: partitions{p.Topic: p.Partitions}, Since: p.From, Until: p.Until,
+	}
+	d.add(f, describePause(d.ID, f.Partitions, measure.Exact(p.Until-p.From), p.Usual, p.WasEmpty))
+	return true
+}

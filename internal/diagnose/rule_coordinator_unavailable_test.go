@@ -1,0 +1,15 @@
+package diagnose
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/kafka"
+)
+
+func TestCoordinatorUnavailable(t *testing.T) {
+	testRule(t, "coordinatorUnavailable", cases{
+		"no coordinator": {func(d *diagnosis) { d.Coordinator = kafka.NoNode; d.stall(0, 9, hour) }, []string{"critical coordinatorUnavailable"}},
+	},
+		describeCoordinatorUnavailable("g", 7),
+	)
+}

@@ -1,0 +1,17 @@
+package diagnose
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/groups"
+)
+
+func TestIdleMembers(t *testing.T) {
+	testRule(t, "idleMembers", cases{
+		"more members than partitions": {func(d *diagnosis) {
+			d.Members = append(d.Members, &groups.Member{ID: "c", SubscribedTopics: []string{"orders"}})
+		}, []string{"info idleMembers"}},
+	},
+		describeIdleMembers("g", 1, 3, 2),
+	)
+}

@@ -1,0 +1,17 @@
+package diagnose
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/internal/text/wording"
+)
+
+func TestSubscriptionsDiffer(t *testing.T) {
+	testRule(t, "subscriptionsDiffer", cases{
+		"different subscriptions": {
+			func(d *diagnosis) { d.Members[1].SubscribedRegex = "x.*" }, []string{"info subscriptionsDiffer"},
+		},
+	},
+		describeSubscriptionsDiffer("g", map[string][]wording.GroupMember{"orders": sampleMembers[:1], "returns": sampleMembers[1:2]}),
+	)
+}

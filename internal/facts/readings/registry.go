@@ -1,0 +1,190 @@
+// Package readings holds what kraftside processes have read about brokers and controllers beyond the metadata, such as whether
+// they respond. A sidecar testifies mostly about its own broker, and a standalone process about all of them.
+//
+// Sidecars of different releases exchange reports as JSON, so a field is never renamed. Nothing here is stored. Times are Unix
+// milliseconds.
+package readings
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/kafka"
+)
+
+// Node is what one process has read about one broker or controller. A nil field means that it has not read that. The values
+// that the fields refer to are shared, so a writer replaces them instead of modifying them.
+type Node struct {
+	ID kafka.NodeID `json:"id"`
+	// Witness is the broker whose sidecar has read this, or kafka.NoNode for a standalone process.
+	Witness kafka.NodeID `json:"-"`
+	// Log and OOMKills are read only by the broker's own sidecar. A standalone process has a Log for kafka.NoNode.
+	Log      *Log      `json:"log,omitempty"`
+	OOMKills *OOMKills `json:"oomKills,omitempty"`
+	// Replicas is the progress of the broker's replicas that are out of sync.
+	Replicas *Replicas `json:"replicas,omitempty"`
+	// NewProducers lists the partitions of the broker that short-lived producers write to, while there is a storm of producer IDs.
+	NewProducers []NewProducers `json:"newProducers,omitempty"`
+	// Disks is the state of the broker's log directories.
+	Disks *Disks `json:"disks,omitempty"`
+	// Contact concerns the node as a broker, and Controller as a controller.
+	Contact    *Contact   `json:"contact,omitempty"`
+	Controller *Contact   `json:"controller,omitempty"`
+	Listeners  []Listener `json:"listeners,omitempty"`
+	// SeesQuorum is set on a sidecar's own broker while that sidecar's metadata log is current, and has not just stopped.
+	SeesQuorum bool `json:"seesQuorum,omitempty"`
+	// StalledAt is when a group of the witness was last found stalled in all of the broker's partitions, or 0 if none is. Victims is
+	// set once a cause is known.
+	StalledAt int64    `json:"stalledAt,omitempty"`
+	Victims   *Victims `json:"victims,omitempty"`
+	// StoppedGroups names the first groups of the witness that have stopped, without a cause of their own, since the broker began to go
+	// down repeatedly.
+	StoppedGroups []string `json:"stoppedGroups,omitempty"`
+}
+
+// IsLocal reports whether the witness runs beside the node.
+func (n *Node) IsLocal() bool { return n.ID == n.Witness }
+
+// IsEmpty reports whether the witness has read nothing about another sidecar's node.
+func (n *Node) IsEmpty() bool {
+	readings := *n
+	readings.ID, readings.Witness = 0, 0
+	return !n.IsLocal() && reflect.ValueOf(readings).IsZero()
+}
+
+// Report is everything that one sidecar has read.
+type Report struct {
+	Witness kafka.NodeID `json:"witness"`
+	// Age is how many milliseconds ago the witness made the report. An age needs no synchronized clocks.
+	Age   int64  `json:"age"`
+	Nodes []Node `json:"nodes"`
+}
+
+// MaxAge is how long a peer's report counts. It covers two relays and a failed request.
+const MaxAge = 60_000
+
+// overdueAfter is the same for whether a node responds. Reports are exchanged every 5 s while that matters.
+const overdueAfter = 17_000
+
+// Registry holds this process's own readings and the reports of its peers. It is safe for concurrent use. A nil Registry has no
+// readings.
+type Registry struct {
+	witness kafka.NodeID
+
+	mu    sync.Mutex
+	own   map[kafka.NodeID]Node
+	peers map[kafka.NodeID]peerReport
+	// diskHistory holds each broker's samples, oldest first. It is not exchanged with peers.
+	diskHistory map[kafka.NodeID][]DiskSample
+}
+
+// peerReport is a Report with the local time at which it was made.
+type peerReport struct {
+	at    int64
+	nodes []Node
+}
+
+// NewRegistry returns an empty Registry for the sidecar of a broker, or for a standalone process if witness is kafka.NoNode.
+func NewRegistry(witness kafka.NodeID) *Registry {
+	return &Registry{
+		witness: witness, own: make(map[kafka.NodeID]Node), peers: make(map[kafka.NodeID]peerReport),
+		diskHistory: make(map[kafka.NodeID][]DiskSample),
+	}
+}
+
+// Update changes this process's readings of a node. change must not block.
+func (r *Registry) Update(id kafka.NodeID, change func(*Node)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	n := r.own[id]
+	n.ID = id
+	n.Witness = r.witness
+	change(&n)
+	r.own[id] = n
+	r.noteDisks(&n)
+}
+
+// Retain drops the readings of the nodes that no longer exist, and the reports of their sidecars.
+func (r *Registry) Retain(exists func(kafka.NodeID) bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.own, func(id kafka.NodeID, _ Node) bool { return id != r.witness && !exists(id) })
+	maps.DeleteFunc(r.peers, func(id kafka.NodeID, _ peerReport) bool { return !exists(id) })
+	maps.DeleteFunc(r.diskHistory, func(id kafka.NodeID, _ []DiskSample) bool { return !exists(id) })
+}
+
+// Learn keeps the peers' reports that are newer than those that it has. It takes ownership of them.
+func (r *Registry) Learn(reports []Report, now int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, report := range reports {
+		at := now - max(report.Age, 0)
+		isOwn := report.Witness == r.witness
+		if isOwn || at <= r.peers[report.Witness].at {
+			continue
+		}
+		for i := range report.Nodes {
+			report.Nodes[i].Witness = report.Witness
+			r.noteDisks(&report.Nodes[i])
+		}
+		r.peers[report.Witness] = peerReport{at, report.Nodes}
+	}
+}
+
+// Reports returns this process's report, followed by its peers' current reports in the order of their brokers.
+func (r *Registry) Reports(now int64) []Report {
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	own := sorting.Collect(maps.Values(r.own), func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
+	all := []Report{{Witness: r.witness, Nodes: own}}
+	for _, id := range slices.Sorted(maps.Keys(r.peers)) {
+		if p := r.peers[id]; now-p.at <= MaxAge {
+			all = append(all, Report{Witness: id, Age: now - p.at, Nodes: p.nodes})
+		}
+	}
+	return all
+}
+
+// HasStallSince reports whether any witness has found a group stalled on one broker since the given time.
+func (r *Registry) HasStallSince(since, now int64) bool {
+	isRecent := func(n Node) bool { return n.StalledAt > 0 && n.StalledAt >= since }
+	return slices.ContainsFunc(r.Reports(now), func(report Report) bool { return slices.ContainsFunc(report.Nodes, isRecent) })
+}
+
+// Snapshot holds the current readings of each node. The node's own sidecar comes first, and then this process.
+type Snapshot map[kafka.NodeID][]Node
+
+// Snapshot returns the current readings of all witnesses.
+func (r *Registry) Snapshot(now int64) Snapshot {
+	all := make(Snapshot)
+	for _, report := range r.Reports(now) {
+		for _, n := range report.Nodes {
+			if report.Age > overdueAfter {
+				n.Contact, n.Controller, n.SeesQuorum = nil, nil, false
+			}
+			if n.IsLocal() {
+				all[n.ID] = slices.Insert(all[n.ID], 0, n)
+			} else {
+				all[n.ID] = append(all[n.ID], n)
+			}
+		}
+	}
+	return all
+}
+
+// Best returns one kind of reading from the first witness that has it, or nil.
+func Best[T any](witnesses []Node, reading func(*Node) *T) *T {
+	for i := range witnesses {
+		if found := reading(&witnesses[i]); found != nil {
+			return found
+		}
+	}
+	return nil
+}

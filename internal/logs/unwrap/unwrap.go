@@ -1,0 +1,154 @@
+// Package unwrap recovers an application's lines from the forms in which people have them: archives, the JSON and CSV exports of log
+// services, and text with a prefix on each line. It yields them oldest first, in one pass and with bounded memory, and never writes to disk.
+//
+// No service's layout is listed. Fields are found by their names (fields.go), and prefixes by their position (prefix.go).
+package unwrap
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"unicode/utf8"
+
+	"github.com/kraftside/kraftside/internal/logs/logline"
+)
+
+// Line is a line of the application, with what its wrapper said about it. Its slices are valid only during the call that receives it.
+type Line struct {
+	// Source names the process, such as a pod and a container, or is empty.
+	Source []byte
+	// Time is when the line was collected. Its form is Absent if that is not known.
+	Time logline.Time
+	// Level is the level that a log service stores for the entry that this line begins. The service may have guessed it.
+	Level logline.Level
+	Text  []byte
+}
+
+// Summary says what Read could not do.
+type Summary struct {
+	// IsBinary is set if the input is not text, so that nothing was read.
+	IsBinary bool
+	// LacksMessages is set for a table in which no column is known to hold the messages. It was read as text.
+	LacksMessages bool
+	// IsUnsorted is set if the input exceeds the 48 MiB that can be sorted. The lines past that limit were yielded in the input's order.
+	IsUnsorted bool
+	// IsCut is set if the input exceeds the 48 MiB that can be sorted and starts with its newest line. The lines past that limit were skipped.
+	IsCut bool
+}
+
+const (
+	// MaxLine is the length at which a line is cut.
+	MaxLine = 64 << 10
+	// sampleSize is how much of an input decides its format.
+	sampleSize = 256 << 10
+	// maxTitleLines is the number of lines that may precede a table or a JSON document.
+	maxTitleLines = 10
+)
+
+// Reader unwraps texts. The zero value is ready to use. It is not safe for concurrent use.
+type Reader struct {
+	sorter sorter
+	input  bufio.Reader
+}
+
+// Read passes each line of a text to take. After an error, the lines before it have been passed.
+func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
+	if r.input.Size() == 0 {
+		r.input = *bufio.NewReaderSize(nil, sampleSize)
+	}
+	r.input.Reset(&stickyReader{r: text})
+	if start, _ := r.input.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
+		_, _ = r.input.Discard(len(byteOrderMark)) // the bytes are buffered
+	}
+	sample, _ := r.input.Peek(sampleSize) // the last read returns the error
+	if isBinary(sample) {
+		return Summary{IsBinary: true}, nil
+	}
+	r.sorter.reset(take)
+	var err error
+	header, jsonStart := findHeader(sample), findJSONExport(sample)
+	switch {
+	case header != nil && header.has(message):
+		err = readCSV(&r.input, header, r.sorter.add)
+	case jsonStart >= 0:
+		_, _ = r.input.Discard(jsonStart) // the bytes are buffered
+		err = r.readJSON()
+	default:
+		r.sorter.summary.LacksMessages = header != nil
+		err = readText(&r.input, detectLayout(sample), &r.sorter)
+	}
+	r.sorter.flush()
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return r.sorter.summary, err
+}
+
+// readJSON reads the input as text from its first syntax error on, because a file with one object per line can have other lines too.
+func (r *Reader) readJSON() error {
+	unread, err := readJSON(&r.input, r.sorter.add)
+	if unread == nil {
+		return err
+	}
+	rest := bufio.NewReaderSize(io.MultiReader(bytes.NewReader(unread), &r.input), MaxLine)
+	return readText(rest, layout{}, &r.sorter)
+}
+
+const byteOrderMark = "\ufeff"
+
+func isBinary(sample []byte) bool {
+	// A log that was truncated while it was open starts with zeros, so those alone prove nothing.
+	start := bytes.TrimLeft(sample[:min(len(sample), 512)], "\x00")
+	zeros := bytes.Count(start, []byte{0})
+	return zeros > 1 && (20*zeros > len(start) || !utf8.Valid(start[:len(start)/2]))
+}
+
+// layout is what tools have added to the lines of a text.
+type layout struct {
+	// isNumbered is set for the output of grep -n.
+	isNumbered bool
+	// prefix follows any line number, and may be nil.
+	prefix *prefix
+}
+
+func detectLayout(sample []byte) layout {
+	if bare, isNumbered := withoutLineNumbers(sample); isNumbered {
+		return layout{isNumbered: true, prefix: detectPrefix(bare)}
+	}
+	return layout{prefix: detectPrefix(sample)}
+}
+
+// add passes a line to the sorter, without what the tools have added.
+func (l layout) add(line *Line, s *sorter) error {
+	if l.isNumbered {
+		if isGroupSeparator(line.Text) {
+			return nil
+		}
+		line.Source, _, line.Text = cutLineNumber(line.Text)
+	}
+	if isContinuation := l.prefix != nil && !l.prefix.cut(line) && l.prefix.isCollectors; isContinuation {
+		return s.extend(line)
+	}
+	return s.add(line)
+}
+
+func readText(input *bufio.Reader, l layout, s *sorter) error {
+	var line Line
+	for isCut := false; ; {
+		text, readErr := input.ReadSlice('\n')
+		if !isCut && len(text) > 0 {
+			line = Line{Text: bytes.TrimSuffix(text[:min(len(text), MaxLine)], []byte("\n"))}
+			if err := l.add(&line, s); err != nil {
+				return err
+			}
+		}
+		isCut = errors.Is(readErr, bufio.ErrBufferFull)
+		if errors.Is(readErr, io.EOF) {
+			return nil
+		}
+		if readErr != nil && !isCut {
+			return readErr
+		}
+	}
+}

@@ -1,0 +1,18 @@
+package sharerecord
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/internal/protocol/recordgen/vectors"
+)
+
+var codec = vectors.Coordinator[Type, Key, Value]{
+	NewDecoder: func() vectors.Decoder[Type, Key, Value] { return new(Decoder) },
+	AppendKey:  AppendKey, AppendValue: AppendValue, ErrUnknownVersion: ErrUnknownVersion,
+}
+
+func TestVectors(t *testing.T) { codec.RequireVectors(t, "share", 30) }
+
+func TestHostileBytes(t *testing.T) { codec.RequireHarmless(t, "share") }
+
+func FuzzRecord(f *testing.F) { codec.Fuzz(f, "share") }

@@ -1,0 +1,18 @@
+package transactionrecord
+
+import (
+	"testing"
+
+	"github.com/kraftside/kraftside/internal/protocol/recordgen/vectors"
+)
+
+var codec = vectors.Coordinator[Type, Key, Value]{
+	NewDecoder: func() vectors.Decoder[Type, Key, Value] { return new(Decoder) },
+	AppendKey:  AppendKey, AppendValue: AppendValue, ErrUnknownVersion: ErrUnknownVersion,
+}
+
+func TestVectors(t *testing.T) { codec.RequireVectors(t, "transaction", 17) }
+
+func TestHostileBytes(t *testing.T) { codec.RequireHarmless(t, "transaction") }
+
+func FuzzRecord(f *testing.F) { codec.Fuzz(f, "transaction") }

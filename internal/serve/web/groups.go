@@ -1,0 +1,215 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// groups serves /v1/groups.
+func (s *Server) groups(w http.ResponseWriter, r *http.Request) error {
+	q, filter, err := parseFilter(r)
+	if err != nil {
+		return err
+	}
+	return s.listGroups(w, r, q, filter)
+}
+
+// summaries serves /v1/summaries.
+func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
+	q, filter, err := parseFilter(r)
+	if err != nil {
+		return err
+	}
+	return s.pageOfSelected(w, r, q, filter,
+		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt) {
+			one, settings := api.NewSummary(v, g, l), s.o.GroupRules().For(g.ID)
+			one.Labels, one.Ignored, one.Problem = settings.Labels, settings.Ignore, d.Problem()
+			one.UsesTopic = usesTopic
+			one.Health = (&api.Group{Diagnosis: d, Ignored: one.Ignored, Lag: one.Lag}).Health()
+			if q.Get("keywords") == "true" {
+				one.Keywords = keywordsOf(g)
+			}
+			if one.Lag != nil && q.Get("trend") == "true" {
+				one.Trend = one.Lag.PeaksPerMinute(api.NewLagHistory(s.o.Lag().History(g.ID)))
+			}
+			for i := range d.Findings {
+				one.FindingKinds = append(one.FindingKinds, d.Findings[i].Kind)
+			}
+			return one, one.ReadAt
+		})
+}
+
+func keywordsOf(g *pipeline.Group) []string {
+	all := slices.Clone(g.SubscribedTopics)
+	for _, m := range g.Members {
+		all = append(all, m.ClientID, m.InstanceID, m.ClientHost)
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(word string) bool { return word == "" })
+}
+
+// addSettings adds what groups.rules says about g.
+func (s *Server) addSettings(g *api.Group) {
+	settings := s.o.GroupRules().For(g.Group)
+	g.Labels, g.MaxLagMs, g.Ignored = settings.Labels, settings.MaxLag.Milliseconds(), settings.Ignore
+}
+
+// pageChecker returns a function that returns one checker for the groups of a page, which all come from the same view.
+func (s *Server) pageChecker() func(*pipeline.View) *findings.Checker {
+	var checker *findings.Checker
+	return func(v *pipeline.View) *findings.Checker {
+		if checker == nil {
+			checker = s.checker(v)
+		}
+		return checker
+	}
+}
+
+func parseFilter(r *http.Request) (url.Values, *api.Filter, error) {
+	q, err := query(r)
+	if err != nil {
+		return nil, nil, err
+	}
+	filter, err := api.ParseFilter(q.Get("verdict"), q.Get("type"), q.Get("state"), q.Get("match"))
+	if err != nil {
+		return nil, nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
+	}
+	return q, filter, nil
+}
+
+// parseMatch returns a predicate for the "match" query parameter, which is a regular expression. If the parameter is
+// absent, every name matches.
+func parseMatch(q url.Values) (func(name string) bool, error) {
+	filter, err := api.ParseFilter("", "", "", q.Get("match"))
+	if err != nil {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
+	}
+	return func(name string) bool { return filter.Match == nil || filter.Match.MatchString(name) }, nil
+}
+
+// verify serves /v1/verify.
+func (s *Server) verify(w http.ResponseWriter, r *http.Request) error {
+	q, err := query(r)
+	if err != nil {
+		return err
+	}
+	return s.listGroups(w, r, q, api.Disagreeing())
+}
+
+func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter) error {
+	return s.pageOfSelected(w, r, q, filter, s.describeListed)
+}
+
+// describer returns the entry of a diagnosed group in a list.
+type describer func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt)
+
+// describeListed is the describer of /v1/groups.
+func (s *Server) describeListed(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt) {
+	one := api.NewGroup(v, g)
+	one.Lag, one.Diagnosis, one.UsesTopic = api.NewGroupLag(l), d, usesTopic
+	s.addSettings(one)
+	return one, one.ReadAt
+}
+
+// pageOfSelected is like pageOfGroups, but describes only the groups that match the filter and the selector in q.
+func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter, describe describer) error {
+	selected, describeSelected, err := s.selectGroups(r, q, filter, describe)
+	if err != nil {
+		return err
+	}
+	return s.writePage(w, r, q, selected, describeSelected)
+}
+
+// selectGroups returns the selection in q, and a function that describes a group if it matches that selection and the filter.
+func (s *Server) selectGroups(r *http.Request, q url.Values, filter *api.Filter, describe describer) (
+	selection, func(*pipeline.View, *pipeline.Group) (any, api.ReadAt), error,
+) {
+	selector, err := parseSelector(q)
+	if err != nil {
+		return selection{}, nil, err
+	}
+	checker, users, topic := s.pageChecker(), s.topicUsers(viewOf(r)), q.Get("topic")
+	return selection{selector, topic}, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+		usesTopic := ""
+		if topic != "" {
+			usesTopic = users.Use(g, topic)
+		}
+		isSelected := filter.Selects(g) && (topic == "" || usesTopic != "")
+		if !isSelected || selector.NeedsProblem() && !checker(v).HasProblem(g) {
+			return nil, api.ReadAt{}
+		}
+		d := api.NewBriefDiagnosis(checker(v).Check(g))
+		if !selector.Selects(s.o.GroupRules().For(g.ID).Labels, d) {
+			return nil, api.ReadAt{}
+		}
+		s.addSettlingIncident(v, g.ID, d)
+		return describe(v, g, checker(v).Lag(g), d, usesTopic)
+	}, nil
+}
+
+// pageOfGroups writes one page of groups, merged from all sidecars. The describe argument is documented on ownGroups.
+func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Values, describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt)) error {
+	return s.writePage(w, r, q, selection{}, describe)
+}
+
+// writePage is like pageOfGroups, but applies the selection to the groups of the peers.
+func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values, selected selection,
+	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
+) error {
+	requested, err := parsePage(q)
+	if err != nil {
+		return err
+	}
+	for p := requested; ; {
+		merged, err := s.mergePage(r, r.URL.EscapedPath(), q, p, selected, describe)
+		if err != nil {
+			return err
+		}
+		examined := merged.nextToken()
+		if merged.dropRejected(requested.limit); len(merged.groups) > 0 || !merged.more {
+			writeJSON(w, http.StatusOK, merged.encoded())
+			return nil
+		}
+		// Clients reject an empty page that is not the last, so continue after the rejected groups, in larger steps.
+		q.Set("after", examined)
+		q.Set("limit", strconv.Itoa(maxLimit))
+		if p, err = parsePage(q); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *Server) mergePage(r *http.Request, path string, q url.Values, p page, selected selection,
+	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
+) (*groupList, error) {
+	v := viewOf(r)
+	asked := s.peers.get(r, v, path, q, p.bytes)
+	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) { return describe(v, g) })
+	if err != nil {
+		return nil, err
+	}
+	own.Completeness = api.NewCompleteness(v, s.o.Now())
+	parts := []*groupList{own}
+	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
+		part, err := parseGroups(a, p)
+		if err == nil {
+			err = part.reselect(selected.selector, a.peer)
+		}
+		if err == nil {
+			err = part.reselectByTopic(selected.topic, a.peer)
+		}
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, part)
+		return part.OffsetsPartitions, nil
+	})
+	return roles.merge(parts, p), nil
+}

@@ -1,0 +1,156 @@
+package web
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// incidentList implements paging for /v1/incidents.
+var incidentList = newestFirst[api.Incident]{
+	parse: func(body []byte) ([]api.Incident, string, api.Completeness, error) {
+		var l api.IncidentList
+		err := json.Unmarshal(body, &l)
+		return l.Incidents, l.Next, l.Completeness, err
+	},
+	join:     joinIncidentCopies,
+	compare:  api.CompareIncidents,
+	token:    func(i *api.Incident) string { return newToken(fmt.Sprintf("%d@%s", i.Start, i.ID)) },
+	path:     "/v1/incidents",
+	optional: true,
+}
+
+// joinIncidentCopies merges only the records that have the same position in the list. Merging records with different
+// starts moves an incident down the list, possibly past the end of the page, so that is done once the page has been cut.
+func joinIncidentCopies(parts ...[]api.Incident) (list []api.Incident) {
+	all := slices.Concat(parts...)
+	sorting.Func(all, func(a, b api.Incident) int { return api.CompareIncidents(&a, &b) })
+	for _, i := range all {
+		if last := len(list) - 1; last >= 0 && api.CompareIncidents(&list[last], &i) == 0 {
+			list[last] = api.JoinIncidents([]api.Incident{list[last], i})[0]
+		} else {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+// incidents serves /v1/incidents: the past and open incidents, newest first.
+func (s *Server) incidents(w http.ResponseWriter, r *http.Request) error {
+	q, err := query(r)
+	if err != nil {
+		return err
+	}
+	out, err := s.findIncidents(r, q)
+	if err == nil {
+		writeJSON(w, http.StatusOK, out)
+	}
+	return err
+}
+
+// findIncidents returns a page of the incidents that q selects, merged from all sidecars.
+func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentList, err error) {
+	p, err := parsePage(q)
+	if err != nil {
+		return out, err
+	}
+	selects, err := parseIncidentFilter(q, p)
+	if err != nil {
+		return out, err
+	}
+	only, isOne, err := parseSubject(q)
+	if err != nil {
+		return out, err
+	}
+	// One sidecar's record may lack the start, the end or the peak that the filter tests. A subject has few incidents, so
+	// all of them are merged before they are filtered. For all subjects that would be too much data.
+	gathered := p
+	if isOne {
+		q, gathered = subjectQuery(only), page{limit: maxLimit, bytes: maxPageBytes}
+	}
+	now := s.o.Now()
+	own := func(v *pipeline.View) (ours part[api.Incident], err error) {
+		var records []*incident.Incident
+		switch {
+		case isOne:
+			records = v.Incidents.About(only)
+		case q.Get("subjects") == "all":
+			records = v.Incidents.All()
+		default:
+			records = v.Incidents.OfGroups()
+		}
+		onlyEnded := !isOne && q.Get("ended") == "true"
+		for _, record := range records {
+			// status requests the ended incidents, and must not pay for wording the open ones during a large outage.
+			if onlyEnded && record.IsOpen() {
+				continue
+			}
+			switch i := api.NewIncident(record, now); {
+			case isOne:
+				ours.list = append(ours.list, i)
+			case !selects(&i):
+			case ours.isFull(p):
+				return ours, nil
+			default:
+				if err := ours.add(i); err != nil {
+					return ours, err
+				}
+			}
+		}
+		return ours, nil
+	}
+	if out.Incidents, out.Next, out.Completeness, err = incidentList.page(s, aboutSelectedGroup(r, q), q, gathered, own); err != nil {
+		return out, err
+	}
+	out.Incidents = api.JoinIncidents(out.Incidents)
+	if isOne {
+		// A peer of an earlier release ignores a subject that is not a group.
+		out.Incidents = slices.DeleteFunc(out.Incidents, func(i api.Incident) bool { return i.About() != only || !selects(&i) })
+		if out.Next = ""; len(out.Incidents) > p.limit {
+			out.Incidents, out.Next = out.Incidents[:p.limit], incidentList.token(&out.Incidents[p.limit-1])
+		}
+	}
+	return out, nil
+}
+
+// parseIncidentFilter returns a function that applies the "since", "severity", "ended" and "after" parameters.
+func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error) {
+	since, err := parseSince(q)
+	if err != nil {
+		return nil, err
+	}
+	severity := findings.Severity(q.Get("severity"))
+	if severity != "" && severity != findings.Critical && severity != findings.Warning {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "severity: %.40q is not critical or warning", severity)
+	}
+	if subjects := q.Get("subjects"); subjects != "" && subjects != "groups" && subjects != "all" {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "subjects: %.40q is not groups or all", subjects)
+	}
+	startText, id, _ := strings.Cut(p.after, "@")
+	start, err := strconv.ParseInt(startText, 10, 64)
+	if p.hasAfter && (err != nil || id == "") {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "after: %v", errBadToken)
+	}
+	after := &api.Incident{Start: api.Time(start), ID: id}
+	onlyEnded := q.Get("ended") == "true"
+	return func(i *api.Incident) bool {
+		if onlyEnded && i.End == nil {
+			return false
+		}
+		// A reconstructed incident was last seen when it was reconstructed, which can be long after its end.
+		wasSeen := i.Ongoing || i.LastSeen >= api.Time(since) && !i.Reconstructed
+		wasOpen := wasSeen || i.End != nil && *i.End >= api.Time(since)
+		isSevere := severity != findings.Critical || i.Severity == string(findings.Critical)
+		return wasOpen && isSevere && (!p.hasAfter || api.CompareIncidents(after, i) < 0)
+	}, nil
+}

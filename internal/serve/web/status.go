@@ -1,0 +1,161 @@
+package web
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// status serves /v1/status.
+func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
+	v := viewOf(r)
+	asked := s.peers.get(r, v, "/v1/status", nil, maxPageBytes)
+	out := s.ownStatus(v)
+	parts := make(map[peer]*api.Status)
+	roles := asked.parsed(out.Peer(v.NodeID, "").Answers, func(a answer) ([]int32, error) {
+		part := new(api.Status)
+		if err := json.Unmarshal(a.body, part); err != nil {
+			return nil, err
+		}
+		parts[a.peer] = part
+		return part.Peer(a.peer.broker, "").Answers, nil
+	})
+	if lost := asked.own.Lost(roles.Cluster); len(lost) > 0 {
+		out = s.ownStatus(v.Ceding(lost))
+	}
+	has := api.Completeness{Missing: roles.missing}
+	if !isLocal(r) {
+		roles.addUncovered(&has)
+	}
+	out.Missing = has.Missing
+	for i := range out.Missing {
+		out.Missing[i].Covered = !roles.Needed(out.Missing[i].Broker)
+	}
+	byBroker := func(a, b peer) int { return cmp.Compare(a.broker, b.broker) }
+	for _, p := range sorting.Collect(maps.Keys(parts), byBroker) {
+		addPeerStatus(out, p, parts[p], roles)
+	}
+	out.NotCurrent = roles.relevant(out.NotCurrent)
+	writeJSON(w, http.StatusOK, out)
+	return nil
+}
+
+// addPeerStatus merges part, the status of peer p, into out.
+func addPeerStatus(out *api.Status, p peer, part *api.Status, roles *outcome) {
+	// A peer still claims partitions that have moved if it runs an older release, or if this sidecar is behind too.
+	if rejected := roles.Rejected(p.broker); roles.Superseded(p.broker) {
+		part.Groups = api.GroupsStatus{Counts: api.NoCounts()}
+		part.OpenRebalances, part.Busiest, part.RecentChanges, part.Attention, part.Lag = nil, nil, nil, nil, nil
+		part.IgnoredGroups = nil
+	} else if len(rejected) > 0 {
+		out.Missing = append(out.Missing, api.Missing{Broker: p.broker, Host: p.host, Error: fmt.Sprintf(
+			"its sidecar still serves partitions %v of %s, so their groups may be counted twice",
+			rejected, kafka.OffsetsTopic)})
+	}
+	if p.broker == roles.Cluster.Broker {
+		out.TakeCluster(part)
+	}
+	out.Peers = append(out.Peers, part.Peer(p.broker, p.host))
+	out.AddPeer(part)
+}
+
+func (s *Server) ownStatus(v *pipeline.View) *api.Status {
+	now, checker := s.o.Now(), s.checker(v)
+	out := &api.Status{
+		NodeID:         api.Node(v.NodeID),
+		Metadata:       api.NewMetadataStatus(v, call(s.o.MetadataSource), now),
+		Groups:         api.NewGroupsStatus(v, s.o.GroupsSource, now),
+		Kafka:          api.NewKafkaStatus(v.Image),
+		NotCurrent:     attributedNotCurrent(v, now),
+		Peers:          []api.PeerStatus{},
+		OpenRebalances: api.NewOpenRebalances(v),
+		Busiest:        api.NewBusiest(v, now),
+		Attention:      api.NewAttention(v, checker),
+		RecentChanges:  api.NewRecentChanges(v),
+		Version:        s.o.Version,
+	}
+	if a := out.Attention; a != nil {
+		for i := range a.Groups {
+			a.Groups[i].Labels = s.o.GroupRules().For(a.Groups[i].Group).Labels
+			s.addNotification(a.Groups[i].Group, &a.Groups[i].Finding)
+		}
+	}
+	if rules := s.o.GroupRules(); rules != nil {
+		out.IgnoredGroups = api.NewIgnoredGroups(v, checker, func(id string) bool { return rules.For(id).Ignore })
+	}
+	if s.o.Lag() != nil {
+		out.Lag = summarizeLag(checker)
+	}
+	if v.MetadataKnown() {
+		if h := s.healthOf(v); h != nil {
+			found, _ := checker.CheckSubject(subject.OfCluster())
+			found.Findings = slices.DeleteFunc(found.Findings, func(f findings.Finding) bool { return f.Severity == findings.Info })
+			out.Health, out.Findings = api.NewHealth(v, h), api.NewDiagnosis(found).Findings
+		}
+	}
+	out.Reasons, out.Warnings, out.Quarantined = s.reasons(v), s.warnings(v), s.quarantined()
+	out.Groups.Counts = api.NewCounts(v)
+	out.Ready = len(out.Reasons) == 0
+	if id := call(s.o.ClusterID); id != "" {
+		out.ClusterID = &id
+	}
+	if s.o.ClusterName != "" {
+		out.Cluster = &s.o.ClusterName
+	}
+	if s.o.BrokerApplied != nil {
+		if applied, ok := s.o.BrokerApplied(); ok {
+			out.Metadata.BrokerAppliedOffset = &applied
+		}
+	}
+	if s.o.AccessLevel != nil {
+		out.SetAccess(s.o.AccessLevel())
+	}
+	if s.o.Store != nil {
+		out.Store = api.NewStoreStatus(s.o.Store())
+	}
+	return out
+}
+
+// summarizeLag returns the same as api.SummarizeLag for all groups, but only counts the healthy ones.
+func summarizeLag(checker *findings.Checker) *api.LagStatus {
+	unverified, numHealthy := checker.Triage()
+	summary := api.SummarizeLag(checker.BriefLagsOf(unverified))
+	if numHealthy > 0 {
+		summary.States[lag.KeepsUp.String()] += numHealthy
+	}
+	return summary
+}
+
+func call(f func() string) string {
+	if f == nil {
+		return ""
+	}
+	return f()
+}
+
+// brokers serves /v1/brokers.
+func (s *Server) brokers(w http.ResponseWriter, r *http.Request) error {
+	v := viewOf(r)
+	if err := s.requireMetadata(v); err != nil {
+		return err
+	}
+	out := api.NewBrokerList(v.Image)
+	if r.URL.Query().Get("detail") == "true" {
+		now := s.o.Now().UnixMilli()
+		out.AddDetail(v.Image, v.Readings.Snapshot(now), now)
+	}
+	out.NotCurrent = api.MetadataNotCurrent(v, s.o.Now())
+	writeJSON(w, http.StatusOK, out)
+	return nil
+}

@@ -1,0 +1,205 @@
+package web
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"math"
+	"net/http"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/platform/textfile"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/whatif"
+	"github.com/kraftside/kraftside/internal/whatif/safety"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// maxPlanBytes is the maximum size of a /v1/whatif request body, which is enough to reassign about 50,000 partitions.
+const maxPlanBytes = 4 << 20
+
+// whatifDetails holds the fields of one sidecar's /v1/whatif response that are not about a single group.
+type whatifDetails struct {
+	api.Harm
+	Examined      []api.Examined
+	DeletedTopics []api.DeletedTopic
+	// These belong to the first page. Checks is nil if the sidecar's release has no verdict.
+	Checks          []api.SafetyCheck
+	Copying         *api.Copying
+	EmptyPartitions map[string]int
+}
+
+// whatif handles /v1/whatif, which takes a list of changes and returns the groups that they affect. The request is also
+// sent to the peers, each of which responds for the groups that it serves.
+func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
+	q, err := query(r)
+	if err != nil {
+		return err
+	}
+	p, err := parsePage(q)
+	if err != nil {
+		return err
+	}
+	body, err := readBody(w, r, "plan")
+	if err != nil {
+		return err
+	}
+	v := viewOf(r)
+	if err := s.requireMetadata(v); err != nil {
+		return err
+	}
+	changes, err := decodeChanges(body)
+	if err != nil {
+		return err
+	}
+	plan, err := s.newPlan(v, changes)
+	if err != nil {
+		return err
+	}
+	asked := s.peers.forward(r, v, peerRequest{path: r.URL.EscapedPath(), query: q, body: body, bytes: p.bytes})
+	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) {
+		prediction, concerned := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer})
+		if !concerned {
+			return nil, api.ReadAt{}
+		}
+		one := api.NewPrediction(v, g, prediction)
+		return one, one.ReadAt
+	})
+	if err != nil {
+		return err
+	}
+	own.Completeness = api.NewCompleteness(v, s.o.Now())
+	own.Missing = append(own.Missing, s.hiddenByACLs(v)...)
+	parts := []*groupList{own}
+	details := map[kafka.NodeID]*whatifDetails{v.NodeID: {
+		Harm: api.NewHarm(v, plan), Examined: api.NewExamined(v), DeletedTopics: s.topicUsers(v).Deleting(changes),
+	}}
+	if !p.hasAfter {
+		s.measurePlan(r, v, plan, changes, details[v.NodeID])
+	}
+	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
+		part, err := parseGroups(a, p)
+		theirs := new(whatifDetails)
+		if err == nil {
+			err = json.Unmarshal(a.body, theirs)
+		}
+		if err != nil {
+			return nil, err
+		}
+		parts, details[a.peer.broker] = append(parts, part), theirs
+		return part.OffsetsPartitions, nil
+	})
+	page, harm := roles.page(parts, p), details[roles.Cluster.Broker].Harm
+	examined, deleted := []api.Examined{}, api.NewDeletedTopics(changes)
+	for broker, d := range details {
+		if !roles.Superseded(broker) {
+			deleted = api.JoinDeletedTopics(deleted, d.DeletedTopics)
+		}
+		rejected := roles.Rejected(broker)
+		examined = api.JoinExamined(examined, slices.DeleteFunc(d.Examined, func(e api.Examined) bool {
+			return slices.Contains(rejected, e.OffsetsPartition)
+		}))
+	}
+	partial := len(page.Missing)+len(page.Loading)+len(page.NotCurrent) > 0
+	for i := range harm.Outages {
+		harm.Outages[i].Summary = safety.OutageSummary(&harm.Outages[i], examined, !partial && !isLocal(r))
+	}
+	out := api.Whatif[json.RawMessage]{
+		Harm: harm, DeletedTopics: deleted, Groups: page.Groups, Examined: examined, Completeness: page.Completeness, Next: page.Next,
+	}
+	switch own := details[v.NodeID]; {
+	case p.hasAfter:
+	case isLocal(r):
+		out.Checks, out.Copying, out.EmptyPartitions = own.Checks, own.Copying, own.EmptyPartitions
+	default:
+		facts := safety.Facts{
+			Changes: changes, Harm: harm, Completeness: page.Completeness, Deleted: deleted, Examined: examined,
+			MovedCoordinators: safety.MovedCoordinators(plan, changes),
+		}
+		s.mergeFacts(r, v, &facts, details, roles.Cluster.Broker)
+		out.Safety, out.Copying = safety.Decide(&facts), facts.Copying
+	}
+	writeJSON(w, http.StatusOK, out)
+	return nil
+}
+
+// hiddenByACLs returns an entry for Completeness.Missing if the cluster may hide topics or groups, which a plan can harm too.
+func (s *Server) hiddenByACLs(v *pipeline.View) []api.Missing {
+	var hidden []string
+	if v.Metadata.TopicsHidden { // a sidecar that polls only as a fallback has no access level
+		hidden = []string{"topics"}
+	}
+	if s.o.AccessLevel != nil {
+		if a := s.o.AccessLevel(); a != nil {
+			hidden = a.Hidden
+		}
+	}
+	if len(hidden) == 0 {
+		return nil
+	}
+	return []api.Missing{{
+		Broker: kafka.NoNode, Hidden: true,
+		Error: "ACLs may hide " + humanize.And(hidden) + " that the plan affects; grant kraftside DESCRIBE on all of them",
+	}}
+}
+
+// readBody reads a request body of at most maxPlanBytes. The what argument names the body in error messages.
+func readBody(w http.ResponseWriter, r *http.Request, what string) ([]byte, error) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxPlanBytes))
+	var large *http.MaxBytesError
+	switch {
+	case errors.As(err, &large):
+		return nil, fail(http.StatusRequestEntityTooLarge, codeTooLarge,
+			"the %s is larger than %d bytes; split it into several requests", what, large.Limit)
+	case err != nil:
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "read the %s: %v", what, err)
+	}
+	return body, nil
+}
+
+func decodeChanges(body []byte) ([]whatif.Change, error) {
+	var changes []whatif.Change
+	in := json.NewDecoder(bytes.NewReader(body))
+	in.DisallowUnknownFields()
+	if err := in.Decode(&changes); err != nil {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "the body is not a list of changes: %s",
+			humanize.JSONProblem(err, "a JSON array of objects"))
+	}
+	if in.More() {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "unexpected data after the list of changes")
+	}
+	unquoteFiles(changes)
+	return changes, nil
+}
+
+// newPlan validates changes against the metadata image of v.
+func (s *Server) newPlan(v *pipeline.View, changes []whatif.Change) (*whatif.Plan, error) {
+	plan, err := whatif.Cluster{Image: v.Image, BrokerConfigs: v.BrokerConfigs, History: v.Changes(math.MaxInt64)}.Plan(changes)
+	switch {
+	case errors.Is(err, whatif.ErrNotFound):
+		if reasons := api.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 {
+			return nil, notCurrentError(reasons,
+				"the plan names a topic, partition or broker that is not in the last known metadata")
+		}
+		return nil, fail(http.StatusNotFound, codeNotFound, "%v", err)
+	case errors.Is(err, whatif.ErrTooLarge):
+		return nil, fail(http.StatusRequestEntityTooLarge, codeTooLarge, "%v", err)
+	case err != nil:
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
+	}
+	return plan, nil
+}
+
+// unquoteFiles treats each plan that is a JSON string as the contents of a plan file, so that clients do not have to
+// parse the file themselves.
+func unquoteFiles(changes []whatif.Change) {
+	for i := range changes {
+		var text string
+		if json.Unmarshal(changes[i].Plan, &text) == nil && text != "" {
+			changes[i].Plan = textfile.Plain(textfile.Decode([]byte(text)))
+		}
+	}
+}

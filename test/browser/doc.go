@@ -1,3 +1,0 @@
-// Package browser tests the web UI in Chromium. Each test starts a server and runs a Playwright spec from
-// web/ui/tests against it (make browser).
-package browser

@@ -1,0 +1,103 @@
+//go:build e2e && linux
+
+package paging
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/harness/alertmanager"
+)
+
+// alert is an alert at the time when it began to fire.
+type alert struct {
+	alertmanager.Alert
+	receivedAt time.Time
+}
+
+// String returns the text in which an alert may name a broker or a cause. It omits kraftside's remedy, which also lists
+// things to rule out.
+func (a alert) String() string {
+	var labels []string
+	for _, name := range slices.Sorted(maps.Keys(a.Labels)) {
+		labels = append(labels, name+" "+a.Labels[name])
+	}
+	return strings.TrimSpace(fmt.Sprintf("[%s] %s %s", strings.Join(labels, ", "), a.Annotations["summary"], a.Annotations["description"]))
+}
+
+// pager is one side's Alertmanager, with the receiver that records its notifications.
+type pager struct {
+	name string
+	url  string // the base URL of Alertmanager
+
+	mu     sync.Mutex
+	alerts []alert
+	active map[string]alert // the firing alerts, by fingerprint
+}
+
+// startPager starts an Alertmanager that groups alerts by name, so that a rule that fires for many partitions sends one
+// notification. Each request is also appended to a file in dir.
+func startPager(t *testing.T, dir, name string) *pager {
+	p := &pager{name: name, active: map[string]alert{}}
+	prefix := filepath.Join(dir, strings.ToLower(name))
+	raw, err := os.Create(prefix + "-notifications.jsonl")
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, raw.Close()) })
+	receiver := alertmanager.Receive(t, func(body []byte) {
+		now := time.Now()
+		_, err := fmt.Fprintf(raw, `{"receivedAt":%q,"body":%s}`+"\n", now.UTC().Format(time.RFC3339Nano), bytes.TrimSpace(body))
+		assert.NoError(t, err)
+		if began := p.record(now, alertmanager.Decode(t, body)); len(began) > 0 {
+			logf(t, "%s sent %d new alerts, the first: %v", name, len(began), began[0])
+		}
+	})
+	p.url = alertmanager.Start(t, alertmanager.Config{
+		Address: freeAddress(t), Log: prefix + "-alertmanager.log", Receiver: receiver,
+		GroupBy: []string{"alertname"}, GroupInterval: time.Second,
+	})
+	return p
+}
+
+// record returns the alerts of a request that have begun to fire. A request also repeats the other alerts of its group,
+// which do not count again.
+func (p *pager) record(now time.Time, received []alertmanager.Alert) (began []alert) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, r := range received {
+		_, isActive := p.active[r.Fingerprint]
+		switch {
+		case r.Status == "resolved":
+			delete(p.active, r.Fingerprint)
+		case !isActive:
+			a := alert{Alert: r, receivedAt: now}
+			p.active[r.Fingerprint] = a
+			began = append(began, a)
+		}
+	}
+	p.alerts = append(p.alerts, began...)
+	return began
+}
+
+// all returns every alert that has fired, oldest first. An alert that fired again after its resolution appears again.
+func (p *pager) all() []alert {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.alerts)
+}
+
+func (p *pager) firing() []alert {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Values(p.active))
+}

@@ -1,0 +1,104 @@
+//go:build e2e && linux
+
+package paging
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
+)
+
+var (
+	only          = flag.String("only", "", "play only the events whose name matches this regular expression")
+	warmUp        = flag.Duration("warm-up", 6*time.Minute, "time from the first commits to the first fault; a group is steady after 5m")
+	minimumHold   = flag.Duration("hold", 0, "leave every fault in place for at least this long")
+	kafkaExporter = flag.String("kafka-exporter", "kafka_exporter", "the kafka_exporter binary")
+)
+
+// bench is one run of the benchmark.
+type bench struct {
+	*cluster
+	dir                   string // holds the logs, the notifications and the table, and is kept
+	kraftside, prometheus *pager
+	applications          map[string]*application // by group
+	events                []*event                // the selected events, in the order of the table
+}
+
+func TestPaging(t *testing.T) {
+	b := &bench{dir: newResultDir(t), events: selectedEvents(t)}
+
+	// Compile and download first, so that neither competes with Kafka for the CPU.
+	binary := kraftsidebin.Path(t)
+	monitoring := installMonitoring(t)
+	b.kraftside = startPager(t, b.dir, "kraftside")
+	b.prometheus = startPager(t, b.dir, "Prometheus")
+
+	b.cluster = startCluster(t, monitoring.agentOptions)
+	b.applications = startApplications(t, b.cluster)
+	startSidecars(t, b.cluster, binary, b.dir, b.kraftside.url)
+	steadyAt := time.Now().Add(*warmUp)
+	monitoring.start(t, b.cluster, b.dir, b.prometheus.url)
+
+	b.playAll(t, steadyAt)
+	b.report(t)
+	b.check(t)
+}
+
+// playAll plays the cluster events one at a time, and the application events concurrently.
+func (b *bench) playAll(t *testing.T, steadyAt time.Time) {
+	b.playInOrder(t, duringWarmUp)
+	time.Sleep(time.Until(steadyAt))
+
+	var short, long sync.WaitGroup
+	for _, e := range b.events {
+		switch e.slot {
+		case withApplications:
+			short.Go(func() { b.play(t, e) })
+		case inBackground:
+			long.Go(func() { b.play(t, e) })
+		}
+	}
+	short.Wait()
+	b.playInOrder(t, afterApplications)
+	long.Wait()
+	b.playInOrder(t, alone)
+}
+
+func (b *bench) playInOrder(t *testing.T, s slot) {
+	for _, e := range b.events {
+		if e.slot == s {
+			b.play(t, e)
+		}
+	}
+}
+
+func selectedEvents(t *testing.T) []*event {
+	selected, err := regexp.Compile(*only)
+	require.NoError(t, err, "-only")
+	events := slices.DeleteFunc(slices.Concat(routineEvents(), faults()), func(e *event) bool { return !selected.MatchString(e.name) })
+	require.NotEmpty(t, events, "-only matches no event")
+	return events
+}
+
+func newResultDir(t *testing.T) string {
+	dir, err := filepath.Abs(filepath.Join("../../../bin/paging", time.Now().UTC().Format("0102-150405")))
+	require.NoError(t, err)
+	require.NoError(t, os.MkdirAll(dir, 0o755))
+	t.Logf("the logs and the notifications are in %s", dir)
+	return dir
+}
+
+func logf(t *testing.T, format string, args ...any) {
+	t.Helper()
+	t.Logf("%s %s", time.Now().UTC().Format(time.TimeOnly), fmt.Sprintf(format, args...))
+}

@@ -1,0 +1,124 @@
+//go:build unix
+
+package scenarios
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/logs/brokerlog"
+	"github.com/kraftside/kraftside/test/harness/sampling"
+	"github.com/kraftside/kraftside/test/harness/simcluster"
+	"github.com/kraftside/kraftside/test/replay/score"
+)
+
+var rewrite = flag.Bool("rewrite", false, "regenerate the scoreboard")
+
+const scoreboard = "testdata/scoreboard.txt"
+
+// recordings returns the paths of the recordings that have client logs, or of the others.
+func recordings(withClientLogs bool) (paths []string) {
+	for _, name := range slices.Sorted(maps.Keys(batches)) {
+		if batches[name].hasClientLogs == withClientLogs {
+			paths = append(paths, "testdata/"+name+".zip")
+		}
+	}
+	return paths
+}
+
+// TestScore replays the recordings, and compares the grades with the committed scoreboard.
+func TestScore(t *testing.T) {
+	recordings := recordings(false)
+	modes := score.Modes()
+	if !*rewrite {
+		modes = sampling.Pick(modes, []string{score.FullMode})
+	}
+	board := score.ReplayMissing(t, gradedForProperties, recordings, truths(), modes)
+	if *rewrite {
+		require.NoError(t, os.WriteFile(scoreboard, []byte(board.String()), 0o644))
+	}
+	if len(modes) > 1 {
+		tables := strings.Split(board.String(), "\n\n")
+		t.Logf("\n%s\n\n%s", tables[0], tables[1])
+	}
+	var unrecorded []string
+	for _, s := range allScenarios() {
+		if board[s.name] == nil && !batches[s.batch].hasClientLogs {
+			unrecorded = append(unrecorded, s.name)
+		}
+	}
+	require.Empty(t, strings.Join(unrecorded, " "), "record these scenarios with make record-score")
+	golden, err := os.ReadFile(scoreboard)
+	require.NoError(t, err)
+	changes := score.Changes(string(golden), board.String(), modes)
+	if len(changes) == 0 {
+		return
+	}
+	// A sidecar's goroutines run in no fixed order, so a change counts only if it is reproducible. The table for the brokers'
+	// logs also needs the full mode.
+	modes = slices.DeleteFunc(modes, func(mode string) bool {
+		return mode != score.FullMode && !slices.ContainsFunc(changes, func(c score.Change) bool { return c.Mode == mode })
+	})
+	again := score.Changes(string(golden), score.Replay(t, recordings, truths(), modes).String(), modes)
+	var report strings.Builder
+	for _, c := range changes {
+		if slices.ContainsFunc(again, func(other score.Change) bool { return other.Row == c.Row }) {
+			fmt.Fprintln(&report, c)
+		}
+	}
+	if report.Len() > 0 {
+		t.Errorf("the scoreboard has changed; review the changes, and accept them with make score FLAGS=-rewrite\n%s", &report)
+	}
+}
+
+func TestRecordedLogsAreRecognized(t *testing.T) {
+	recordings, err := filepath.Glob("testdata/*.zip")
+	require.NoError(t, err)
+	p := brokerlog.Parser{Emit: func(*brokerlog.Event) {}}
+	for _, path := range recordings {
+		r, err := simcluster.Open(path)
+		require.NoError(t, err)
+		for line := range bytes.Lines(bytes.Join(r.ServerLogs, nil)) {
+			before := p.Unrecognized + p.Rejected
+			if p.Parse(line); p.Unrecognized+p.Rejected > before {
+				t.Errorf("%s: %.400s", path, line)
+			}
+		}
+	}
+	t.Logf("%+v", p.Counts)
+	assert.Positive(t, p.Understood)
+}
+
+// A rule about a broker, a topic or the cluster may have a table of cases instead. It reads the cluster's state, which a test can
+// set exactly, whereas a rule about a group depends on how real clients behave.
+func TestEveryKindHasAScenario(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/findings.md")
+	require.NoError(t, err)
+	sections := regexp.MustCompile("(?m)^### `?(\\w+)`?$").FindAllStringSubmatch(string(page), -1)
+	require.NotEmpty(t, sections)
+	var terms []string
+	for _, truth := range truths() {
+		terms = slices.Concat(terms, truth.Causes, truth.Symptoms)
+	}
+	for _, section := range sections {
+		kind := diagnose.Kind(section[1])
+		_, err := os.Stat("../../../internal/diagnose/testdata/" + string(kind) + ".txt")
+		hasCasesInstead := kind.About() != subject.Group && err == nil
+		if !hasCasesInstead {
+			assert.Contains(t, terms, string(kind), "add a scenario for this kind")
+		}
+	}
+}

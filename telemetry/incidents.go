@@ -14,7 +14,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -105,7 +105,7 @@ func (c *converter) incidentSpan(clusterID string, i *incident.Incident) *span {
 	for _, p := range i.Phases {
 		s.event("finding", p.At, str(findingKindKey, p.Kind), str(severityKey, p.Severity), str(summaryKey, p.Summary))
 	}
-	if f.Severity == string(findings.Critical) {
+	if f.Severity == string(diagnose.Critical) {
 		s.status = sdktrace.Status{Code: codes.Error, Description: sanitize(story)}
 	}
 	return s

@@ -25,7 +25,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/platform/supervisor"
@@ -63,7 +63,7 @@ type Options struct {
 	Lag       func() *lag.Tracker
 	LagSeries LagSeries
 	// Commits returns a group's committed offsets. If it is nil, findings that depend on commits are not counted.
-	Commits findings.Commits
+	Commits diagnose.CommitsFunc
 	// GroupRules returns the rules in groups.rules. Both the function and its result may be nil.
 	GroupRules func() *grouprules.List
 	// Exporter returns the rebalance exporter, or nil if export is disabled. The function itself may be nil.

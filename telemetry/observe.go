@@ -10,7 +10,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/platform/supervisor"
@@ -89,11 +89,11 @@ func (m *Meter) observe(r *reading) {
 	if m.o.Lag != nil {
 		tracker = m.o.Lag()
 	}
-	checker := findings.NewChecker(v, m.o.Now(), m.o.Commits, tracker).WithRules(m.o.GroupRules()).WithReuse()
+	checker := diagnose.NewChecker(v, m.o.Now(), m.o.Commits, tracker).WithRules(m.o.GroupRules()).WithReuse()
 	if tracker != nil {
-		lags := checker.BriefLags()
+		lags := checker.BriefLags
 		if m.o.LagSeries.Topics != nil {
-			lags = checker.Lags()
+			lags = checker.Lags
 		}
 		ofGroups.lag(v, fresh, lags)
 		r.dataAges(v, tracker)

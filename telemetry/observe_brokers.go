@@ -1,7 +1,7 @@
 package telemetry
 
 import (
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -11,10 +11,10 @@ import (
 )
 
 // clusterFindings records the findings about the cluster, its brokers and its topics, one per problem.
-func (r *reading) clusterFindings(v *pipeline.View, checker *findings.Checker) {
+func (r *reading) clusterFindings(v *pipeline.View, checker *diagnose.Checker) {
 	o := &r.meter.o
 	checker = checker.WithoutCauses().WithHealth(func() *health.Health { return o.Health.Of(v.Image, v.BrokerConfigs) })
-	var report findings.Report
+	var report diagnose.Report
 	o.Guard.Retry(fault.Subject{Component: fault.Health}, func() { report, _ = checker.CheckSubject(subject.OfCluster()) })
 	for i := range report.Findings {
 		f := &report.Findings[i]

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -21,8 +21,8 @@ const (
 )
 
 type findingSeries struct {
-	kind     findings.Kind
-	severity findings.Severity
+	kind     diagnose.Kind
+	severity diagnose.Severity
 }
 
 // diagnoses holds the findings of all groups. It must not be modified.
@@ -43,7 +43,7 @@ type diagnosisCache struct {
 
 // of returns the diagnoses for view v. isCurrent reports that all of v is up to date, because groups with outdated data
 // have no findings.
-func (c *diagnosisCache) of(v *pipeline.View, now time.Time, isCurrent bool, checker *findings.Checker, tracker *lag.Tracker) diagnoses {
+func (c *diagnosisCache) of(v *pipeline.View, now time.Time, isCurrent bool, checker *diagnose.Checker, tracker *lag.Tracker) diagnoses {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if isCurrent && !now.Before(c.at) && now.Before(c.until) {
@@ -83,7 +83,7 @@ func (c *diagnosisCache) of(v *pipeline.View, now time.Time, isCurrent bool, che
 // worstGroups returns the first groups with a critical finding, followed by those with a warning.
 func (d diagnoses) worstGroups() (ids []string) {
 	for id, all := range d.byGroup { // a group's most severe finding is its first
-		if all[0].severity != findings.Info {
+		if all[0].severity != diagnose.Info {
 			ids = append(ids, id)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 )
 
 func TestCountsOfManyGroupsAreReused(t *testing.T) {
@@ -26,8 +26,8 @@ func TestCountsOfManyGroupsAreReused(t *testing.T) {
 	var cache diagnosisCache
 	start := c.Now()
 	missing := func(after time.Duration, isCurrent bool) int {
-		checker := findings.NewChecker(c.View(), c.Now(), nil, nil)
-		return cache.of(c.View(), start.Add(after), isCurrent, checker, nil).counts[findingSeries{"topicMissing", findings.Critical}]
+		checker := diagnose.NewChecker(c.View(), c.Now(), nil, nil)
+		return cache.of(c.View(), start.Add(after), isCurrent, checker, nil).counts[findingSeries{"topicMissing", diagnose.Critical}]
 	}
 	join("a", 1)
 	require.Equal(t, 1, missing(0, true))

@@ -35,15 +35,14 @@ type Checker struct {
 	now       int64
 	freshness pipeline.Freshness
 	configs   brokerconfig.Configs
-	commits   func(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset
+	commits   CommitsFunc
 	lag       *lag.Tracker
-	// GroupRules holds what operators have configured for the groups. It may be nil.
-	GroupRules *grouprules.List
-	// SkipsCauses omits the differential diagnosis, for callers that need only the kinds and severities of findings.
-	SkipsCauses bool
-	// Health returns the health of the view, or nil if it cannot be computed. By default, all partitions are scanned.
-	Health func() *health.Health
-	reuses bool
+
+	// The With methods set these.
+	groupRules  *grouprules.List
+	skipsCauses bool
+	healthOf    func() *health.Health
+	reuses      bool
 
 	// These are reused or cached between groups.
 	current      diagnosis
@@ -58,12 +57,13 @@ type Checker struct {
 	retentions   map[kafka.NodeID]int64 // offsets.retention.minutes by coordinator, in milliseconds
 }
 
-// NewChecker returns a Checker for the groups in v. commits works like pipeline.Pipeline.AppendOffsets. If commits or
-// tracker is nil, the conditions that depend on it are reported as unchecked.
-func NewChecker(
-	v *pipeline.View, now time.Time, commits func([]groups.CommittedOffset, int32, string) []groups.CommittedOffset,
-	tracker *lag.Tracker,
-) *Checker {
+// CommitsFunc appends the committed offsets of a group in a __consumer_offsets partition to list, as
+// pipeline.Pipeline.AppendOffsets does.
+type CommitsFunc func(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset
+
+// NewChecker returns a Checker for the subjects in v. If commits or tracker is nil, the conditions that depend on it are
+// reported as unchecked.
+func NewChecker(v *pipeline.View, now time.Time, commits CommitsFunc, tracker *lag.Tracker) *Checker {
 	configs := v.Configs()
 	return &Checker{
 		view: v, now: now.UnixMilli(), freshness: v.Freshness(now), configs: configs, commits: commits, lag: tracker,
@@ -72,16 +72,43 @@ func NewChecker(
 	}
 }
 
-// Reuse lets Kinds and UpdateIncidents skip the groups that an earlier Checker found healthy: see memo. c must not be copied afterward.
-func (c *Checker) Reuse() {
+// WithReuse makes the Checker share results with the other Checkers of its lag tracker, and returns it. Kinds, HasProblem and
+// UpdateIncidents then skip a healthy group until something about it changes or a deadline expires: see memo. With more than
+// 500 groups, the evidence from other groups can be up to 30 s old.
+func (c *Checker) WithReuse() *Checker {
 	c.reuses, c.surroundings.neighbors = true, sync.OnceValue(c.sharedNeighbors)
+	return c
 }
 
-// Check diagnoses group g, which must belong to the Checker's view. The next call overwrites the report's slices.
-func (c *Checker) Check(g *pipeline.Group) Report { return c.check(g, false) }
+// WithHealth makes the Checker get the health of its view from a function, and returns it. Otherwise it scans all partitions when it
+// first needs the health. The function may return nil if the health is not known.
+func (c *Checker) WithHealth(of func() *health.Health) *Checker {
+	c.healthOf = of
+	return c
+}
 
-// CheckBriefly is like Check, but omits causes, and may omit the text of findings and the unchecked conditions.
-func (c *Checker) CheckBriefly(g *pipeline.Group) Report { return c.check(g, true) }
+// WithRules makes the Checker apply the operators' group rules, which may be nil, and returns it.
+func (c *Checker) WithRules(list *grouprules.List) *Checker {
+	c.groupRules = list
+	return c
+}
+
+// WithoutCauses makes the Checker omit the differential diagnosis, and returns it. Findings keep their kinds and severities.
+func (c *Checker) WithoutCauses() *Checker {
+	c.skipsCauses = true
+	return c
+}
+
+// Check diagnoses group g, which must belong to the Checker's view.
+func (c *Checker) Check(g *pipeline.Group) Report {
+	return c.withRelated(subject.OfGroup(g.ID), c.checkFully(g))
+}
+
+// checkFully diagnoses group g. The next check of a group overwrites the report's slices.
+func (c *Checker) checkFully(g *pipeline.Group) Report { return c.check(g, false) }
+
+// checkBriefly is like checkFully, but omits causes, and may omit the text of findings and the unchecked conditions.
+func (c *Checker) checkBriefly(g *pipeline.Group) Report { return c.check(g, true) }
 
 func (c *Checker) check(g *pipeline.Group, brief bool) Report {
 	d := &c.current
@@ -93,8 +120,8 @@ func (c *Checker) check(g *pipeline.Group, brief bool) Report {
 		outdated:         !c.freshness.IsCurrent(g.Partition),
 		offline:          c.view.Metadata.Offline, rebalances: c.view.Rebalances(g.ID),
 		offsets: d.offsets[:0], pending: d.pending[:0], Report: Report{Findings: d.Findings[:0], Unchecked: d.Unchecked[:0]},
-		baseline: &c.profile, settings: c.GroupRules.For(g.ID), uncheckedBy: d.uncheckedBy[:0],
-		surroundings: c.surroundings, skipsCauses: c.SkipsCauses || brief, brief: brief,
+		baseline: &c.profile, settings: c.groupRules.For(g.ID), uncheckedBy: d.uncheckedBy[:0],
+		surroundings: c.surroundings, skipsCauses: c.skipsCauses || brief, brief: brief,
 	}
 	// A run that seems to begin in the future would excuse every stall until then.
 	if c.view.Baselines.Read(g.ID, &c.profile); c.profile.Activity.RunStart > c.now+minute {
@@ -193,7 +220,7 @@ type diagnosis struct {
 
 	surroundings *surroundings
 	skipsCauses  bool
-	brief        bool // see Checker.CheckBriefly
+	brief        bool // see Checker.checkBriefly
 
 	rule        *rule    // the running rule
 	uncheckedBy []string // for each entry of Unchecked, the problem whose rule reported it, or ""

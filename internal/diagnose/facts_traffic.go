@@ -95,7 +95,7 @@ func (d *diagnosis) judgeTraffic(s *traffic.Status) *trafficProblem {
 	if !exists || s.Problem(d.now) != "" {
 		return nil
 	}
-	p := trafficProblem{Status: s, kind: topicSilent, severity: Warning, settings: d.checker.GroupRules.ForTopic(s.Topic)}
+	p := trafficProblem{Status: s, kind: topicSilent, severity: Warning, settings: d.checker.groupRules.ForTopic(s.Topic)}
 	p.since = s.SilentSince
 	if s.WrittenAt != 0 && !s.WasBlocked {
 		p.since = s.WrittenAt

@@ -32,7 +32,7 @@ func (s Severity) Compare(other Severity) int {
 	return cmp.Compare(slices.Index(order, other), slices.Index(order, s))
 }
 
-// Finding is one problem with a subject, or one notable fact about it. findings.Finding documents the fields. A rule
+// Finding is one problem with a subject, or one notable fact about it. api.Finding documents the fields. A rule
 // leaves Kind and the text to diagnosis.add, and Confidence too if the finding is certain. Messages stays unknown unless the
 // rule proves a count.
 type Finding struct {
@@ -124,12 +124,17 @@ func (f *Finding) Outlook() string { return f.addendum.Summary }
 // isReplay reports whether the finding is about an unfinished replay.
 func (f *Finding) isReplay() bool { return f.event != nil && f.addendum.Summary != "" }
 
-// Report is the diagnosis of one subject.
+// Report is the diagnosis of one subject, which is healthy only if Unchecked is empty, it is not Idle, no finding is
+// more severe than Info, and Related is empty.
 type Report struct {
-	Findings  []Finding // most severe first
+	Findings []Finding // most severe first
+	// Related lists the findings about brokers, topics and the cluster that also concern this subject, most severe first. It is empty
+	// if the subject has a problem of its own.
+	Related   []Finding
 	Unchecked []shortanswer.Unchecked
-	Idle      bool // see findings.Report
-	// SilentTopics is nil unless a group's topics are silent. CheckBriefly omits it.
+	// Idle is set if the group has not been seen to make progress recently, usually because its topics have no traffic.
+	Idle bool
+	// SilentTopics is nil unless a group's topics are silent. checkBriefly omits it.
 	SilentTopics *SilentTopics
 }
 

@@ -151,7 +151,7 @@ func (c *testCluster) restart(id kafka.NodeID) {
 
 func (c *testCluster) checker() *Checker {
 	checker := NewChecker(c.View(), c.Now(), c.AppendOffsets, nil)
-	checker.GroupRules = c.GroupRules
+	checker.groupRules = c.GroupRules
 	if c.Revise != nil {
 		state := checker.diagnoseCluster().state
 		c.Revise(state)

@@ -89,7 +89,7 @@ func TestTopicFortnight(t *testing.T) {
 		}
 		c.MetadataProgress(c.Progress)
 		checker := c.checker()
-		checker.SkipsCauses = true
+		checker.skipsCauses = true
 		for name, p := range checker.diagnoseCluster().state.traffic.byTopic {
 			topic, result := all[name], results[all[name].class]
 			assert.Equal(t, Warning, p.severity, "%s pages at hour %.1f", name, at)

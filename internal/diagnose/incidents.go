@@ -34,13 +34,13 @@ func (c *Checker) UpdateIncidents(visit func(*pipeline.Group, *incident.Observat
 		needsText := !c.reuses || !wasCurrent[g.Partition] || unsettled[subject.OfGroup(g.ID)]
 		if e.isHealthy() && !needsText {
 			o = incident.Observation{Group: g.ID, Partition: g.Partition, At: c.now, Outcome: incident.Recovered, IsSteady: true, Symptoms: o.Symptoms[:0]}
-			if c.GroupRules.For(g.ID).Ignore {
+			if c.groupRules.For(g.ID).Ignore {
 				o.Outcome = incident.Ignored
 			}
 		} else {
 			_, s := c.recall(g)
-			if needsText || hasProblem(c.CheckBriefly(g)) {
-				c.Check(g)
+			if needsText || hasProblem(c.checkBriefly(g)) {
+				c.checkFully(g)
 			}
 			c.current.observe(&o)
 			blamed.add(&c.current)

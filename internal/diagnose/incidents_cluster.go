@@ -58,7 +58,7 @@ func (d *diagnosis) observeOther(o *incident.Observation) {
 	switch {
 	case d.outdatedMetadata, isTopic && len(d.Unchecked) > 0:
 		o.Outcome = ""
-	case isTopic && d.checker.GroupRules.ForTopic(d.subject.Name).Ignore:
+	case isTopic && d.checker.groupRules.ForTopic(d.subject.Name).Ignore:
 		o.Outcome = incident.Ignored
 	case isTopic && d.isRetiredTopic():
 		o.Outcome = incident.Retired

@@ -29,8 +29,8 @@ func (c *Checker) Lags(yield func(*lag.Group) bool) { c.lags(c.view.GroupsFrom("
 func (c *Checker) BriefLags(yield func(*lag.Group) bool) { c.lags(c.view.GroupsFrom(""), yield, true) }
 
 // BriefLagsOf is like BriefLags, for some of the view's groups.
-func (c *Checker) BriefLagsOf(some []*pipeline.Group, yield func(*lag.Group) bool) {
-	c.lags(slices.Values(some), yield, true)
+func (c *Checker) BriefLagsOf(some []*pipeline.Group) iter.Seq[*lag.Group] {
+	return func(yield func(*lag.Group) bool) { c.lags(slices.Values(some), yield, true) }
 }
 
 func (c *Checker) lags(of iter.Seq[*pipeline.Group], yield func(*lag.Group) bool, brief bool) {
@@ -84,7 +84,7 @@ func (c *Checker) revise(g *pipeline.Group, l *lag.Group) {
 	// A list usually asks for a group's lag right after its findings.
 	isDiagnosed := c.current.Group == g && c.current.lag != nil && c.current.lag.At == l.At
 	if !isDiagnosed {
-		c.CheckBriefly(g)
+		c.checkBriefly(g)
 	}
 	if c.current.isRevised {
 		own := l.Partitions[:0]

@@ -268,7 +268,7 @@ func (c *Checker) addVictims() {
 	cluster.hasVictims = true
 	seesAll := c.seesAllGroups()
 	for g := range c.view.GroupsFrom("") {
-		if len(g.Members) == 0 || c.GroupRules.For(g.ID).Ignore {
+		if len(g.Members) == 0 || c.groupRules.For(g.ID).Ignore {
 			continue
 		}
 		cause := cluster.causeOf(c.view.Image.Topics(), c.unavailableTo(g), Critical)

@@ -45,7 +45,7 @@ func TestCauseManual(t *testing.T) {
 		assert.True(t, strings.Contains(string(page), row), "the manual lacks this row: %s", row)
 		isCause[h.Name] = true
 	}
-	page, err = os.ReadFile("findings/README.md")
+	page, err = os.ReadFile("ERRORS.md")
 	require.NoError(t, err)
 	_, after, _ := strings.Cut(string(page), "## What each error leaves behind")
 	names := regexp.MustCompile("`(\\w+)`(, `| \\|\n)").FindAllStringSubmatch(after, -1)

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"hash/crc32"
+	"iter"
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
@@ -63,7 +64,7 @@ func (c *Checker) homeInputsOf(h home) (in homeInputs, isReusable bool) {
 	if !c.freshness.IsCurrent(h.partition) || slices.Contains(offsets.belowMinISR, h.partition) {
 		return in, false
 	}
-	in = homeInputs{rules: c.GroupRules, offsetsRetention: c.offsetsRetention(h.coordinator)}
+	in = homeInputs{rules: c.groupRules, offsetsRetention: c.offsetsRetention(h.coordinator)}
 	for _, s := range c.brokerStops {
 		in.brokerStops += s.at + s.back
 	}
@@ -182,8 +183,21 @@ func (d *diagnosis) holdsUntil() int64 {
 	return until
 }
 
-// Kinds yields the kind and the severity of each of a group's findings.
-func (c *Checker) Kinds(g *pipeline.Group, yield func(Kind, Severity) bool) {
+// HasProblem reports whether Check would return a warning or a critical finding, at the cost of Kinds.
+func (c *Checker) HasProblem(g *pipeline.Group) bool {
+	for _, worst := range c.Kinds(g) {
+		return worst != Info
+	}
+	return false
+}
+
+// Kinds yields the kind and severity of each finding that Check would return, at a lower cost. The Checker must not be
+// used during the iteration.
+func (c *Checker) Kinds(g *pipeline.Group) iter.Seq2[Kind, Severity] {
+	return func(yield func(Kind, Severity) bool) { c.kinds(g, yield) }
+}
+
+func (c *Checker) kinds(g *pipeline.Group, yield func(Kind, Severity) bool) {
 	m, s := c.recall(g)
 	if m != nil {
 		for _, kind := range m.kinds {
@@ -193,7 +207,7 @@ func (c *Checker) Kinds(g *pipeline.Group, yield func(Kind, Severity) bool) {
 		}
 		return
 	}
-	found := c.CheckBriefly(g).Findings
+	found := c.checkBriefly(g).Findings
 	c.remember(s)
 	for i := 0; i < len(found) && yield(found[i].Kind, found[i].Severity); i++ {
 	}

@@ -10,9 +10,18 @@ import (
 // This file finds the problems that are reported under one subject, but also concern others. No rule about those others may fire, so
 // without it, their answers would reassure the reader while status reports the problem.
 
-// Related returns the findings about brokers, topics and the cluster that also concern another subject, most severe first. An
+// withRelated returns a copy of r that the caller may keep, with the related findings if the subject has no problem of its own.
+func (c *Checker) withRelated(id subject.ID, r Report) Report {
+	r.Findings, r.Unchecked = slices.Clone(r.Findings), slices.Clone(r.Unchecked)
+	if len(r.Findings) == 0 || r.Findings[0].Severity == Info {
+		r.Related = c.related(id)
+	}
+	return r
+}
+
+// related returns the findings about brokers, topics and the cluster that also concern another subject, most severe first. An
 // informational finding concerns only the subjects that it names.
-func (c *Checker) Related(id subject.ID) (all []Finding) {
+func (c *Checker) related(id subject.ID) (all []Finding) {
 	c.addVictims()
 	for _, f := range c.diagnoseCluster().causes {
 		if f.Subject != id && (slices.Contains(f.involves, id) || isProblem(*f) && c.affects(f, id)) {

@@ -11,7 +11,7 @@ import (
 )
 
 func (c *testCluster) related(id subject.ID) (all []string) {
-	for _, f := range c.checker().Related(id) {
+	for _, f := range c.checker().related(id) {
 		all = append(all, f.Text.Summary)
 	}
 	return all

@@ -37,7 +37,8 @@ type rosterEntry struct {
 
 func (e rosterEntry) isHealthy() bool { return e.slot != nil }
 
-// Triage implements findings.Checker.Triage.
+// Triage divides the groups that the view is responsible for. With WithReuse, numHealthy counts those that are known to keep up and to
+// have only informational findings, at a small fraction of the cost of HasProblem. unverified lists all others, in ID order.
 func (c *Checker) Triage() (unverified []*pipeline.Group, numHealthy int) {
 	all := c.ownGroups()
 	for _, e := range all {

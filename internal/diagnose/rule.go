@@ -137,6 +137,11 @@ func define(r rule) Kind {
 // Kinds returns the kinds of all rules, sorted.
 func Kinds() []Kind { return slices.Sorted(maps.Keys(defined)) }
 
+// GroupKinds returns the kinds of the rules about groups, sorted.
+func GroupKinds() []Kind {
+	return slices.DeleteFunc(Kinds(), func(k Kind) bool { return k.About() != subject.Group })
+}
+
 // definition returns the kind's rule, which is empty if this release has none.
 func (k Kind) definition() *rule { return cmp.Or(defined[k], noRule) }
 

@@ -47,6 +47,11 @@ func CheckState(state *ClusterState, now int64) Report {
 // CheckSubject diagnoses a broker or a topic, and reports whether it exists. For the cluster, it is CheckCluster. A dedicated
 // controller counts as a broker only while the quorum has a problem.
 func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
+	r, exists = c.checkSubject(id)
+	return c.withRelated(id, r), exists
+}
+
+func (c *Checker) checkSubject(id subject.ID) (r Report, exists bool) {
 	c.addVictims()
 	cluster := c.diagnoseCluster()
 	switch id.Kind {
@@ -140,8 +145,8 @@ func (c *Checker) health() *health.Health {
 	switch {
 	case !c.view.MetadataKnown():
 		return nil
-	case c.Health != nil:
-		return c.Health()
+	case c.healthOf != nil:
+		return c.healthOf()
 	}
 	return health.Of(c.view.Image, c.view.BrokerConfigs)
 }
@@ -152,7 +157,7 @@ func (c *Checker) commonFacts() diagnosis {
 		checker: c, now: c.now, topics: c.view.Image.Topics(), availability: c.availability, configs: c.configs,
 		noMetadata: !c.view.MetadataKnown(), polledMetadata: c.view.Image.Provenance().Polled(),
 		outdatedMetadata: c.freshness.Metadata() != pipeline.Current, offline: c.view.Metadata.Offline,
-		surroundings: c.surroundings, skipsCauses: c.SkipsCauses,
+		surroundings: c.surroundings, skipsCauses: c.skipsCauses,
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -171,7 +171,7 @@ func (a *Answer) describeFinding(g *Group, f *Finding, date shortanswer.Dating) 
 		a.What += " " + humanize.Escape(f.Outlook) + "."
 	}
 	saysDuration := s.Impact != "" && g.Lag != nil && g.Lag.State == lag.Stalled.String() && f.Kind != "crashLoop"
-	saysLag := s.Impact == "" && f.Messages != nil && findings.Kind(f.Kind).Problem() == incident.Progress
+	saysLag := s.Impact == "" && f.Messages != nil && diagnose.Kind(f.Kind).Problem() == incident.Progress
 	if a.Impact, a.Owners = "", describeOwners(g, f); !saysLag {
 		a.Impact = cmp.Or(describeLeftBehind(g, f), describeImpact(g, !saysDuration))
 	}
@@ -227,13 +227,13 @@ func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 
 // otherProblems describes the findings that are not symptoms of the leading one: a loss, and anything with a cause of its own.
 func otherProblems(lead *Finding, others []Finding, date shortanswer.Dating) (all []string) {
-	leadProblem := findings.Kind(lead.Kind).Problem()
+	leadProblem := diagnose.Kind(lead.Kind).Problem()
 	for i := range others {
 		f := &others[i]
-		problem := findings.Kind(f.Kind).Problem()
+		problem := diagnose.Kind(f.Kind).Problem()
 		isOtherLoss := incident.IsLoss(problem) != incident.IsLoss(leadProblem)
 		hasOwnCause := f.cause() != "" && !lead.Supports(f.cause())
-		if f.Severity == string(findings.Info) || !isOtherLoss && !hasOwnCause && f.Differential != nil || len(all) == maxAlso {
+		if f.Severity == string(diagnose.Info) || !isOtherLoss && !hasOwnCause && f.Differential != nil || len(all) == maxAlso {
 			continue
 		}
 		s := f.short()
@@ -262,8 +262,8 @@ func (f *Finding) cause() string {
 // needsEpisode reports whether a finding is about the newest episode of rebalances, and has no cause for it. A classic rebalance in
 // progress is in no episode yet.
 func (f *Finding) needsEpisode(e *Episode) bool {
-	kind := findings.Kind(f.Kind)
-	isAboutIt := kind.ConcernsPastRebalances() || kind.ConcernsOpenRebalance() && e.CompletedAt == nil
+	kind := diagnose.Kind(f.Kind)
+	isAboutIt := kind.Overlaps() == diagnose.PastRebalances || kind.Overlaps() == diagnose.OpenRebalance && e.CompletedAt == nil
 	return isAboutIt && f.cause() == ""
 }
 

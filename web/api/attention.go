@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/pipeline"
@@ -49,7 +49,7 @@ const (
 
 // NewAttention checks the groups that v is responsible for. It returns nil if none needs attention. The result has no
 // labels.
-func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
+func NewAttention(v *pipeline.View, checker *diagnose.Checker) *Attention {
 	var all []GroupFinding
 	var explained int
 	unverified, _ := checker.Triage()
@@ -58,7 +58,7 @@ func NewAttention(v *pipeline.View, checker *findings.Checker) *Attention {
 		if !v.Answers(g) || !hasOpenIncident(v, g) && !checker.HasProblem(g) {
 			continue
 		}
-		if found := checker.Check(g).Findings; len(found) > 0 && found[0].Severity != findings.Info {
+		if found := checker.Check(g).Findings; len(found) > 0 && found[0].Severity != diagnose.Info {
 			one := GroupFinding{Group: g.ID, Finding: newFinding(&found[0])}
 			if one.ExplainedBy != nil {
 				explained++
@@ -89,7 +89,7 @@ func isGrowing(p lag.PartitionLag) bool {
 
 func countCritical(all []GroupFinding) (n int) {
 	for i := range all {
-		if all[i].Severity == string(findings.Critical) {
+		if all[i].Severity == string(diagnose.Critical) {
 			n++
 		}
 	}
@@ -99,7 +99,7 @@ func countCritical(all []GroupFinding) (n int) {
 // mostUrgent sorts all, and returns the groups that Attention lists.
 func mostUrgent(all []GroupFinding) []GroupFinding {
 	sorting.Func(all, func(a, b GroupFinding) int {
-		return cmp.Or(findings.Severity(a.Severity).Compare(findings.Severity(b.Severity)),
+		return cmp.Or(diagnose.Severity(a.Severity).Compare(diagnose.Severity(b.Severity)),
 			cmp.Compare(a.explained(), b.explained()), cmp.Compare(b.lost(), a.lost()), cmp.Compare(b.worsening(), a.worsening()), cmp.Compare(b.affected(), a.affected()),
 			cmp.Compare(a.began(), b.began()), cmp.Compare(a.Group, b.Group))
 	})
@@ -115,7 +115,7 @@ func mostUrgent(all []GroupFinding) []GroupFinding {
 
 // worsening returns 1 for a warning about a group whose lag is growing, which becomes critical unless someone acts, and otherwise 0.
 func (g *GroupFinding) worsening() int {
-	if g.LagIsGrowing && g.Severity == string(findings.Warning) {
+	if g.LagIsGrowing && g.Severity == string(diagnose.Warning) {
 		return 1
 	}
 	return 0
@@ -131,7 +131,7 @@ func (g *GroupFinding) explained() int {
 
 // lost returns the number of messages that the group will never process.
 func (g *GroupFinding) lost() int64 {
-	if g.Messages == nil || findings.Kind(g.Kind).Problem() != "loss" {
+	if g.Messages == nil || diagnose.Kind(g.Kind).Problem() != "loss" {
 		return 0
 	}
 	return g.Messages.Value

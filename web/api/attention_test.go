@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/test/harness/lagtest"
 )
 
@@ -79,7 +79,7 @@ func TestAttentionSaysWhetherLagIsGrowing(t *testing.T) {
 		w.Reader("stuck", "quiet", 0)
 		w.Run(20 * time.Minute)
 		growing := make(map[string]bool)
-		for _, g := range NewAttention(w.View(), findings.NewChecker(w.View(), time.Now(), w.AppendOffsets, w.Tracker)).Groups {
+		for _, g := range NewAttention(w.View(), diagnose.NewChecker(w.View(), time.Now(), w.AppendOffsets, w.Tracker)).Groups {
 			growing[g.Group] = g.LagIsGrowing
 		}
 		require.Equal(t, map[string]bool{"slow": true, "stuck": false}, growing)

@@ -3,7 +3,7 @@ package api
 import (
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -23,8 +23,8 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 	}
 	for i := range d.Findings {
 		f := &d.Findings[i]
-		severity := findings.Severity(f.Severity)
-		summary := t.Severity(summaryOf(g, f), severity == findings.Critical, severity == findings.Warning)
+		severity := diagnose.Severity(f.Severity)
+		summary := t.Severity(summaryOf(g, f), severity == diagnose.Critical, severity == diagnose.Warning)
 		if f.Since != nil && f.SinceIsBound {
 			summary += " (since " + t.Format(int64(*f.Since)) + " or earlier)"
 		} else if f.Since != nil {
@@ -38,7 +38,7 @@ func findingLines(t *display.Text, g *Group) (all []wording.LabeledLine) {
 			add("  command", display.Prompt+humanize.Escape(f.Command))
 		}
 		add("  not sent", f.WhyNotSent())
-		if severity != findings.Info {
+		if severity != diagnose.Info {
 			add("  manual", shortanswer.Help(f.Kind))
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
 )
@@ -35,7 +35,7 @@ func (h headline) problemAndEpisode(now *Group, unknown bool) string {
 		}
 		switch i := slices.IndexFunc(all, func(f Finding) bool { return !h.outweighs(&f, now) }); {
 		case i < 0:
-		case all[i].Severity == string(findings.Info):
+		case all[i].Severity == string(diagnose.Info):
 			remark = summaryOf(now, &all[i])
 		default:
 			problem, hasCauses = summaryOf(now, &all[i]), all[i].Differential != nil
@@ -104,10 +104,10 @@ func (h *headline) outweighs(f *Finding, g *Group) bool {
 	if h.Episode == nil {
 		return false
 	}
-	kind := findings.Kind(f.Kind)
+	kind := diagnose.Kind(f.Kind)
 	hidesImpact := f.Background && h.Cost != nil && h.Cost.LongestMs > 0
-	hidesRejoin := f.Severity == string(findings.Info) && g.awaitsRejoin() && !kind.ConcernsOpenRebalance()
-	isDescribed := kind.ConcernsPastRebalances() && len(h.Steps) != 1 // the episode also names the rebalances' cause
+	hidesRejoin := f.Severity == string(diagnose.Info) && g.awaitsRejoin() && kind.Overlaps() != diagnose.OpenRebalance
+	isDescribed := kind.Overlaps() == diagnose.PastRebalances && len(h.Steps) != 1 // the episode also names the rebalances' cause
 	return isDescribed || hidesImpact || hidesRejoin
 }
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -24,7 +24,7 @@ func recentIncident(clock humanize.Clock, incidents []Incident) string {
 	var latest *Incident
 	others := -1
 	for at := range incidents {
-		if i := &incidents[at]; i.Severity == string(findings.Critical) && i.HasEnded() && *i.End >= since {
+		if i := &incidents[at]; i.Severity == string(diagnose.Critical) && i.HasEnded() && *i.End >= since {
 			if others++; latest == nil || *i.End > *latest.End {
 				latest = i
 			}
@@ -58,7 +58,7 @@ func (i *Incident) Story() string {
 // predicate says what the group did during the incident. The duration covers the whole incident, so it describes the
 // finding only if no other finding led for long.
 func (i *Incident) predicate() string {
-	kind, lasted := findings.Kind(i.Finding.Kind), i.Lasted()
+	kind, lasted := diagnose.Kind(i.Finding.Kind), i.Lasted()
 	plain, timed := kind.Was(""), kind.Was(lasted)
 	var otherwise Time
 	for n, p := range i.Phases {
@@ -69,7 +69,7 @@ func (i *Incident) predicate() string {
 		if n+1 < len(i.Phases) {
 			until = i.Phases[n+1].At
 		}
-		if findings.Kind(p.Kind).Was("") != plain { // several kinds share a predicate
+		if diagnose.Kind(p.Kind).Was("") != plain { // several kinds share a predicate
 			otherwise += max(until-from, 0)
 		}
 	}

@@ -1,7 +1,7 @@
 package api
 
 import (
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 )
 
 // Diagnosis is the result of checking a group or another subject, which is healthy only if Unchecked is empty, Idle is false, every
@@ -109,21 +109,22 @@ type MessageCount struct {
 	Bound string `json:"bound"`
 }
 
-func newMessageCount(f *findings.Finding) *MessageCount {
+func newMessageCount(f *diagnose.Finding) *MessageCount {
 	switch {
-	case f.Messages == 0:
+	case f.Messages.Least() == 0:
 		return nil
-	case f.MessagesIsBound:
-		return &MessageCount{f.Messages, "atLeast"}
+	case !f.Messages.IsExact():
+		return &MessageCount{f.Messages.Least(), "atLeast"}
 	}
-	return &MessageCount{f.Messages, "exact"}
+	return &MessageCount{f.Messages.Least(), "exact"}
 }
 
 // NewDiagnosis converts a report to its API form.
-func NewDiagnosis(r findings.Report) *Diagnosis {
-	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: list(r.Unchecked), Idle: r.Idle}
+func NewDiagnosis(r diagnose.Report) *Diagnosis {
+	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: []string{}, Idle: r.Idle}
 	d.SilentTopics = (*SilentTopics)(r.SilentTopics)
-	for _, u := range r.UncheckedConditions {
+	for _, u := range r.Unchecked {
+		d.Unchecked = append(d.Unchecked, u.String())
 		d.UncheckedConditions = append(d.UncheckedConditions, UncheckedCondition(u))
 	}
 	for i := range r.Findings {
@@ -137,7 +138,7 @@ func NewDiagnosis(r findings.Report) *Diagnosis {
 }
 
 // NewBriefDiagnosis is like NewDiagnosis, but omits the candidate causes, for a list of groups.
-func NewBriefDiagnosis(r findings.Report) *Diagnosis {
+func NewBriefDiagnosis(r diagnose.Report) *Diagnosis {
 	d := NewDiagnosis(r)
 	for i := range d.Findings {
 		d.Findings[i].omitCandidates()
@@ -150,13 +151,13 @@ func NewBriefDiagnosis(r findings.Report) *Diagnosis {
 	return d
 }
 
-func newFinding(f *findings.Finding) Finding {
+func newFinding(f *diagnose.Finding) Finding {
 	out := Finding{
 		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
 		Members: f.Members, Since: timeOf(f.Since), SinceIsBound: f.SinceIsBound, Messages: newMessageCount(f),
-		Background: f.Background, Summary: f.Summary, Evidence: f.Evidence, Remedy: f.Remedy, ManualURL: f.Kind.ManualURL(),
+		Background: f.Background, Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, ManualURL: f.Kind.ManualURL(),
 		Differential: newDifferential(f.Differential), Place: string(f.Place), PlaceEvidence: f.PlaceEvidence,
-		Notification: ignoredByRule(f), Command: f.Command, Answer: newFindingAnswer(f.Answer), Outlook: f.Outlook,
+		Notification: ignoredByRule(f), Command: f.Command, Answer: newFindingAnswer(f.Answer), Outlook: f.Outlook(),
 		Subject: newSubject(f.Subject), ExplainedBy: newFindingID(f.ExplainedBy), AffectedGroups: newAffectedGroups(f),
 		ClientEvent: f.ClientEvent, Pods: NewPodReference(f.Pods), Parts: newAnswerParts(f.Parts),
 		Comparison: newComparison(f.Comparison),
@@ -169,7 +170,7 @@ func newFinding(f *findings.Finding) Finding {
 
 // Problem returns the most severe finding, or nil if there is none above the severity "info". d may be nil.
 func (d *Diagnosis) Problem() *Finding {
-	if d == nil || len(d.Findings) == 0 || d.Findings[0].Severity == string(findings.Info) {
+	if d == nil || len(d.Findings) == 0 || d.Findings[0].Severity == string(diagnose.Info) {
 		return nil
 	}
 	return &d.Findings[0]

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
@@ -126,7 +126,7 @@ func NewIncident(i *incident.Incident, now time.Time) Incident {
 		Ongoing: i.IsOpen() && now.Sub(time.UnixMilli(i.SeenAt)) <= ongoingWithin, Severity: i.Peak.Severity,
 		Finding: Finding{
 			Kind: i.Peak.Kind, Severity: i.Peak.Severity, Confidence: i.Peak.Confidence, Summary: i.Peak.Summary,
-			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, Place: i.Peak.Place, ManualURL: findings.Kind(i.Peak.Kind).ManualURL(),
+			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, Place: i.Peak.Place, ManualURL: diagnose.Kind(i.Peak.Kind).ManualURL(),
 			Answer: newFindingAnswer(i.Peak.Answer), Parts: newAnswerParts(i.Peak.Parts),
 			Subject: newSubject(i.Subject), ExplainedBy: newFindingID(i.Peak.ExplainedBy),
 		},

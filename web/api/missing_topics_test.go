@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/test/harness/webtest"
@@ -57,10 +57,10 @@ func TestGroupReadBeforeItsTopic(t *testing.T) {
 				v := c.View()
 				g, _ := v.Group("g")
 				const newTopics = "whether the subscribed topics exist (the assignment is newer than the metadata)"
-				report := findings.NewChecker(v, c.Now(), nil, nil).Check(g)
-				found := slices.ContainsFunc(report.Findings, func(f findings.Finding) bool { return f.Kind == "topicMissing" })
+				report := diagnose.NewChecker(v, c.Now(), nil, nil).Check(g)
+				found := slices.ContainsFunc(report.Findings, func(f diagnose.Finding) bool { return f.Kind == "topicMissing" })
 				require.Equal(t, want, found, report)
-				require.Equal(t, !want, slices.Contains(report.Unchecked, newTopics), report)
+				require.Equal(t, !want, slices.Contains(NewDiagnosis(report).Unchecked, newTopics), report)
 				require.Equal(t, want, NewSingleGroup(v, g).MissingTopics != nil)
 			}
 			c.Groups(0, test.records...)

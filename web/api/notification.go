@@ -3,7 +3,7 @@ package api
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -43,7 +43,7 @@ func (f *Finding) WhyNotSent() string {
 }
 
 // ignoredByRule returns the notification of a finding that would be critical without a group rule, or nil.
-func ignoredByRule(f *findings.Finding) *Notification {
+func ignoredByRule(f *diagnose.Finding) *Notification {
 	if !f.Ignored {
 		return nil
 	}
@@ -51,8 +51,8 @@ func ignoredByRule(f *findings.Finding) *Notification {
 }
 
 // NewIgnoredGroups returns the first of v's groups that would be critical if isIgnored were false.
-func NewIgnoredGroups(v *pipeline.View, checker *findings.Checker, isIgnored func(group string) bool) (ids []string) {
-	wouldBeCritical := func(f findings.Finding) bool { return f.Ignored }
+func NewIgnoredGroups(v *pipeline.View, checker *diagnose.Checker, isIgnored func(group string) bool) (ids []string) {
+	wouldBeCritical := func(f diagnose.Finding) bool { return f.Ignored }
 	unverified, _ := checker.Triage()
 	for _, g := range unverified {
 		if len(ids) < maxAttention && v.Answers(g) && isIgnored(g.ID) && slices.ContainsFunc(checker.Check(g).Findings, wouldBeCritical) {

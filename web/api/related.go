@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
@@ -42,8 +42,8 @@ func (f *RelatedFinding) owner() string {
 // that has destroyed no message, and whose fault is not known to lie in the cluster or the traffic.
 func (f *RelatedFinding) isRemark() bool {
 	isOutside := f.Place == string(rootcause.InCluster) || f.Place == string(rootcause.InTraffic)
-	isGroupsOwn := f.Subject == nil && !isOutside && !incident.IsLoss(findings.Kind(f.Kind).Problem())
-	return isGroupsOwn || f.Severity == string(findings.Info)
+	isGroupsOwn := f.Subject == nil && !isOutside && !incident.IsLoss(diagnose.Kind(f.Kind).Problem())
+	return isGroupsOwn || f.Severity == string(diagnose.Info)
 }
 
 // pointer returns a sentence that says where to read more.
@@ -57,7 +57,7 @@ func (f *RelatedFinding) pointer() string {
 func (d *SubjectDiagnosis) AddGroup(group string, of *Diagnosis) {
 	id, related := d.Subject.id(), d.Diagnosis.Related
 	for _, f := range of.Findings {
-		if f.concerns(id) && f.Severity != string(findings.Info) {
+		if f.concerns(id) && f.Severity != string(diagnose.Info) {
 			related = append(related, RelatedFinding{group, f})
 		}
 	}
@@ -78,7 +78,7 @@ func (f *Finding) concerns(id subject.ID) bool {
 func mostRelevantFirst(a, b RelatedFinding) int {
 	switch {
 	case a.isRemark() == b.isRemark():
-		return findings.Severity(a.Severity).Compare(findings.Severity(b.Severity))
+		return diagnose.Severity(a.Severity).Compare(diagnose.Severity(b.Severity))
 	case a.isRemark():
 		return 1
 	}

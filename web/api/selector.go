@@ -6,16 +6,16 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/config/grouprules"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/text/nearest"
 )
 
 // FindingKinds returns the kinds of findings that a Selector accepts.
-func FindingKinds() []string { return texts(findings.Kinds()) }
+func FindingKinds() []string { return texts(diagnose.GroupKinds()) }
 
 // Severities returns the severities that a Selector accepts, most urgent first.
 func Severities() []string {
-	return texts([]findings.Severity{findings.Critical, findings.Warning, findings.Info})
+	return texts([]diagnose.Severity{diagnose.Critical, diagnose.Warning, diagnose.Info})
 }
 
 // Selector selects groups by their findings and labels. Unlike a Filter, it applies to the entries of a response, so it
@@ -80,10 +80,10 @@ func (s *Selector) Selects(labels map[string]string, d *Diagnosis) bool {
 
 // NeedsProblem reports whether the selector matches only groups with a warning or a critical finding.
 func (s *Selector) NeedsProblem() bool {
-	return s != nil && s.severities != nil && !slices.Contains(s.severities, string(findings.Info))
+	return s != nil && s.severities != nil && !slices.Contains(s.severities, string(diagnose.Info))
 }
 
 // NeedsAllFindings reports whether a group's most severe problem is not enough to apply the selector.
 func (s *Selector) NeedsAllFindings() bool {
-	return s != nil && (s.kinds != nil || slices.Contains(s.severities, string(findings.Info)))
+	return s != nil && (s.kinds != nil || slices.Contains(s.severities, string(diagnose.Info)))
 }

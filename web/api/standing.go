@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 )
 
@@ -55,7 +55,7 @@ func (g *Group) standing() (_ standing, lead *Finding) {
 func (g *Group) isDoubtedBy(f Finding) bool {
 	// A rebalance that has only just begun is no problem, but it suspends the checks that would explain the lag.
 	hidesLag := f.Kind == "rebalanceWaiting" && g.Lag != nil && g.Lag.State != lag.KeepsUp.String()
-	mayBeLoss := incident.IsLoss(findings.Kind(f.Kind).Problem())
+	mayBeLoss := incident.IsLoss(diagnose.Kind(f.Kind).Problem())
 	return hidesLag || f.Partitions != nil || mayBeLoss
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -16,7 +15,7 @@ func (s *Status) ClusterFindings() []Finding {
 	if s.Findings != nil || s.Health == nil {
 		return s.Findings
 	}
-	found := NewDiagnosis(findings.CheckState(s.Health.state(s.Kafka.Brokers), time.Time{})).Findings
+	found := NewDiagnosis(diagnose.CheckState(s.Health.state(s.Kafka.Brokers), time.Time{}.UnixMilli())).Findings
 	if len(found) == 0 {
 		return nil
 	}

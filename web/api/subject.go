@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -69,7 +69,7 @@ type AffectedGroups struct {
 	More bool `json:"more,omitempty"`
 }
 
-func newAffectedGroups(f *findings.Finding) *AffectedGroups {
+func newAffectedGroups(f *diagnose.Finding) *AffectedGroups {
 	if len(f.Groups) == 0 {
 		return nil
 	}
@@ -125,7 +125,7 @@ type SubjectDiagnosis struct {
 }
 
 // NewSubjectDiagnosis converts the report about a broker, a topic or the cluster to its API form.
-func NewSubjectDiagnosis(clock humanize.Clock, id subject.ID, r findings.Report, incidents IncidentList) *SubjectDiagnosis {
+func NewSubjectDiagnosis(clock humanize.Clock, id subject.ID, r diagnose.Report, incidents IncidentList) *SubjectDiagnosis {
 	d := &SubjectDiagnosis{Subject: *newSubject(id), Diagnosis: *NewDiagnosis(r), Incidents: list(incidents.Incidents)}
 	d.Completeness = incidents.Completeness
 	d.Diagnosis.SetSettlingIncident(d.Incidents, clock.Now)

@@ -7,7 +7,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
@@ -18,7 +18,7 @@ import (
 // responsible for, and is not safe for concurrent use.
 type TopicUsers struct {
 	view    *pipeline.View
-	commits findings.Commits
+	commits diagnose.CommitsFunc
 	tracker *lag.Tracker
 
 	// These buffers are reused for each group.
@@ -28,7 +28,7 @@ type TopicUsers struct {
 }
 
 // NewTopicUsers returns a TopicUsers for v. commits and tracker may be nil.
-func NewTopicUsers(v *pipeline.View, commits findings.Commits, tracker *lag.Tracker) *TopicUsers {
+func NewTopicUsers(v *pipeline.View, commits diagnose.CommitsFunc, tracker *lag.Tracker) *TopicUsers {
 	return &TopicUsers{view: v, commits: commits, tracker: tracker}
 }
 

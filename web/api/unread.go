@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/text/nearest"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -24,7 +24,7 @@ func NewSingleGroup(v *pipeline.View, g *pipeline.Group) *Group {
 	out := NewGroup(v, g)
 	names{topics: v.Image.Topics()}.unread(out, g.Group)
 	out.MissingTopics = slices.DeleteFunc(out.MissingTopics, func(m MissingTopic) bool { return v.TopicMayBeHidden(m.Topic) })
-	if !v.MetadataKnown() || findings.AheadOfMetadata(v, g) {
+	if !v.MetadataKnown() || diagnose.AheadOfMetadata(g.Group, v.Rebalances(g.ID), v.Image) {
 		out.MissingTopics = nil // they may exist
 	}
 	topicHashes(out, v, g)
@@ -46,7 +46,7 @@ func (n names) unread(out *Group, g *groups.Group) {
 			out.MissingTopics = append(out.MissingTopics, MissingTopic{name, text(nearest.Of(name, n.allExcept(g.SubscribedTopics)))})
 		}
 	}
-	out.Unread = findings.Unassigned(g, n.topics)
+	out.Unread = diagnose.Unassigned(g, n.topics)
 }
 
 // allExcept yields the name of every topic that is not in a sorted list.

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -32,7 +32,7 @@ type Rules struct {
 	// Started is the time before which rebalances are not reported.
 	Started time.Time
 	// Checker returns a checker for a view.
-	Checker func(*pipeline.View, time.Time) *findings.Checker
+	Checker func(*pipeline.View, time.Time) *diagnose.Checker
 	// Sender holds this instance's alerts. PeerRecords returns the encoded notify.Record lists of the peers that may own its groups
 	// next, by broker. It may be nil.
 	Sender      Sender
@@ -67,7 +67,7 @@ type Observation struct {
 	cluster          string
 	now              time.Time
 	freshness        pipeline.Freshness
-	checker          *findings.Checker
+	checker          *diagnose.Checker
 	outages          outages
 	firingKinds      map[groupProblem]string // the kind of each firing alert about a finding
 	sharedCauses     map[notify.Key]string   // see rootcause.Candidate.SharedID
@@ -80,7 +80,7 @@ type Observation struct {
 	previouslyConfirmed map[notify.Key]time.Time
 	// clusterProblems holds the severity of each cluster problem, including those that another alert or instance reports.
 	// Unless seesAllProblems is set, it has only those that show without current metadata.
-	clusterProblems          map[notify.Key]findings.Severity
+	clusterProblems          map[notify.Key]diagnose.Severity
 	seesAllProblems          bool
 	hasUnavailablePartitions bool
 	isReporter               *bool // see reportsCluster
@@ -101,7 +101,7 @@ func (r *Rules) newObservation(v *pipeline.View, cluster string, now time.Time) 
 func (r *Rules) HasUnsentOutage(ctx context.Context, v *pipeline.View, cluster string, now time.Time) bool {
 	o, firing := r.newObservation(v, cluster, now), r.Sender.Firing()
 	isUnsent := func(a notify.Alert) bool {
-		const critical = string(findings.Critical)
+		const critical = string(diagnose.Critical)
 		wasSent := slices.Contains(firing, a.Key) && r.Sender.FiringAlert(a.Key).Severity == critical
 		return a.Severity == critical && !wasSent
 	}
@@ -122,7 +122,7 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 	o.resolveOrphans(ctx)
 	for _, key := range r.Sender.Firing() {
 		if key.Class == notify.Finding && key.Cluster == cluster {
-			o.firingKinds[groupProblem{key.Group, findings.Kind(key.Kind).Problem()}] = key.Kind
+			o.firingKinds[groupProblem{key.Group, diagnose.Kind(key.Kind).Problem()}] = key.Kind
 		}
 	}
 	o.checker.UpdateIncidents(func(g *pipeline.Group, diagnosis *incident.Observation) {

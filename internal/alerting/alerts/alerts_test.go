@@ -16,7 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
@@ -47,8 +47,8 @@ func simulate(t *testing.T, test func(*world)) {
 		w := &world{World: lagtest.New(t, nil), t: t, reports: true}
 		w.rules = &Rules{
 			Config: &config.Default().Notify, UIURL: "http://ui/", Started: time.Now(),
-			Checker: func(v *pipeline.View, now time.Time) *findings.Checker {
-				return findings.NewChecker(v, now, w.AppendOffsets, w.Tracker).WithRules(w.groupRules)
+			Checker: func(v *pipeline.View, now time.Time) *diagnose.Checker {
+				return diagnose.NewChecker(v, now, w.AppendOffsets, w.Tracker).WithRules(w.groupRules)
 			},
 			Sender: w, GroupRules: func() *grouprules.List { return w.groupRules },
 			ReportsCluster: func(context.Context) bool { return w.reports },

@@ -2,7 +2,7 @@ package alerts
 
 import (
 	"github.com/kraftside/kraftside/internal/alerting/notify"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/diagnose/ownproblem"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -32,7 +32,7 @@ func (o *Observation) blindnessAlerts() []notify.Alert {
 		return nil
 	}
 	a := notify.Alert{
-		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: metadataUnavailable}, Severity: string(findings.Warning),
+		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: metadataUnavailable}, Severity: string(diagnose.Warning),
 		Confidence: string(rebalance.Certain), Place: string(rootcause.UnknownPlace), URL: o.link("sidecars", nil),
 		Explain: "kraftside status",
 	}

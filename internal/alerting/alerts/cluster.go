@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
 	"github.com/kraftside/kraftside/internal/diagnose/ownproblem"
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -25,17 +24,17 @@ import (
 func (o *Observation) clusterAlerts() (all []notify.Alert) {
 	observations, isComplete := o.checker.ObserveCluster()
 	o.seesAllProblems = isComplete
-	o.clusterProblems = make(map[notify.Key]findings.Severity)
+	o.clusterProblems = make(map[notify.Key]diagnose.Severity)
 	hasOutage := false
 	for n := range observations {
 		d := &observations[n]
 		for i := range d.Symptoms {
 			s := &d.Symptoms[i]
-			a, severity := o.clusterAlert(d, s, observations), findings.Severity(s.Severity)
+			a, severity := o.clusterAlert(d, s, observations), diagnose.Severity(s.Severity)
 			if known, exists := o.clusterProblems[a.Key]; !exists || severity.Compare(known) < 0 {
 				o.clusterProblems[a.Key] = severity
 			}
-			alerting, isCritical := diagnose.Kind(s.Kind).Alerting(), severity == findings.Critical
+			alerting, isCritical := diagnose.Kind(s.Kind).Alerting(), severity == diagnose.Critical
 			o.hasUnavailablePartitions = o.hasUnavailablePartitions || isCritical && !alerting.SparesPartitions
 			hasOutage = hasOutage || isCritical && a.Topic == ""
 			isWanted := alerting.IsAlwaysSent || o.isSevereEnough(s.Severity)
@@ -76,7 +75,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 		Key:         notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: cmp.Or(string(alerting.Kind), s.Kind)},
 		CurrentKind: s.Kind, Subject: d.Subject, Brokers: s.Brokers, Severity: s.Severity, Confidence: s.Confidence, Place: s.Place,
 		Answer: s.Current, Explain: "kraftside explain " + d.Subject.Arguments(),
-		URL: o.link("cluster", nil), ManualURL: findings.Kind(s.Kind).ManualURL(),
+		URL: o.link("cluster", nil), ManualURL: diagnose.Kind(s.Kind).ManualURL(),
 		Since: timeOf(s.Since), MinDuration: time.Duration(min(alerting.After, s.OpensAfter)) * time.Millisecond,
 		Pending: time.Duration(s.Pending) * time.Millisecond,
 	}
@@ -145,7 +144,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 		return key.Class != a.Class || key.Cluster != a.Cluster || !isSameOutage
 	})
 	// Continuing a warning would escalate it, and page again for an outage that already has a critical alert.
-	severity := func(key notify.Key) findings.Severity { return findings.Severity(o.Sender.FiringAlert(key).Severity) }
+	severity := func(key notify.Key) diagnose.Severity { return diagnose.Severity(o.Sender.FiringAlert(key).Severity) }
 	sorting.Func(firing, func(x, y notify.Key) int {
 		switch bySeverity := severity(x).Compare(severity(y)); {
 		case bySeverity != 0:
@@ -161,7 +160,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 	for _, key := range firing {
 		earlier := o.Sender.FiringAlert(key)
 		sharesBroker := slices.ContainsFunc(a.Brokers, func(id kafka.NodeID) bool { return slices.Contains(earlier.Brokers, id) })
-		isSameOutage := sharesBroker && a.Severity == string(findings.Critical) || isSameReplicationProblem(key, a.Key)
+		isSameOutage := sharesBroker && a.Severity == string(diagnose.Critical) || isSameReplicationProblem(key, a.Key)
 		// Without a quorum, no broker takes over from another, so each one that fails is a further outage.
 		// So is the loss of the whole cluster long after a part of it, whose alert may have been acknowledged.
 		isLaterBlackout := a.Kind == string(diagnose.ClusterUnreachable) && a.Since.Sub(earlier.Since).Milliseconds() > maxMute
@@ -174,7 +173,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 		case len(a.Brokers) < len(earlier.Brokers) && earlier.Incident != "": // the resolution tells the whole outage
 			a.Subject, a.Incident = earlier.Subject, earlier.Incident
 		case a.Incident != "":
-			o.view.Incidents.SetAlertKind(a.Subject, findings.Kind(a.CurrentKind).Problem(), key.Kind)
+			o.view.Incidents.SetAlertKind(a.Subject, diagnose.Kind(a.CurrentKind).Problem(), key.Kind)
 		}
 		a.Key, a.Brokers = key, slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Brokers, earlier.Brokers))))
 		return
@@ -205,7 +204,7 @@ func (o *Observation) clusterStatus(ctx context.Context, a *notify.Alert) notify
 		return notify.Transferred
 	}
 	switch severity, exists := o.clusterProblems[a.Key]; {
-	case exists && severity.Compare(findings.Severity(a.Severity)) <= 0:
+	case exists && severity.Compare(diagnose.Severity(a.Severity)) <= 0:
 		return notify.Continues
 	case !o.seesAllProblems, a.Topic != "" && !o.seesTraffic(a.Subject):
 		return notify.Unknown

@@ -11,7 +11,6 @@ import (
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/incident"
@@ -38,7 +37,7 @@ const (
 // groupAlerts returns the alerts for a group that this instance owns: at most one per incident or other problem, or else one for its
 // pauses.
 func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (all []notify.Alert) {
-	hasProblem := slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return findings.Kind(s.Kind).ConcernsCluster() })
+	hasProblem := slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return diagnose.Kind(s.Kind).Overlaps() == diagnose.Cluster })
 	for i := range d.Symptoms { // most severe first
 		s := &d.Symptoms[i]
 		open, problem := s.Incident, s.Problem
@@ -104,7 +103,7 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 		Key:         notify.Key{Class: notify.Finding, Cluster: o.cluster, Kind: cmp.Or(firingKind, s.Kind), Group: d.Group},
 		CurrentKind: s.Kind, Severity: s.Severity, Confidence: s.Confidence, Labels: o.GroupRules().For(d.Group).Labels,
 		Answer: s.Current, Explain: explainGroup(d.Group), Place: s.Place,
-		URL: o.link("group", url.Values{"id": {d.Group}}), ManualURL: findings.Kind(s.Kind).ManualURL(), Unchecked: d.NumUnchecked,
+		URL: o.link("group", url.Values{"id": {d.Group}}), ManualURL: diagnose.Kind(s.Kind).ManualURL(), Unchecked: d.NumUnchecked,
 		// notify.for counts from when the condition became a problem.
 		Since: timeOf(s.Since), MinDuration: o.Config.For + time.Duration(s.Grace)*time.Millisecond,
 		Pending: time.Duration(s.Pending) * time.Millisecond,
@@ -169,7 +168,7 @@ func (o *Observation) wasReported(group string, from, until int64) bool {
 func (o *Observation) pauseAlert(g *pipeline.Group, e *api.Episode) notify.Alert {
 	a := notify.Alert{
 		Key:     notify.Key{Class: notify.Pause, Cluster: o.cluster, Kind: pauseKind, Group: g.ID},
-		Episode: e.Steps[0].ID, Severity: string(findings.Warning), Since: timeOf(int64(e.StartedAt)),
+		Episode: e.Steps[0].ID, Severity: string(diagnose.Warning), Since: timeOf(int64(e.StartedAt)),
 		Explain: explainGroup(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
 	}
 	a.Labels = o.GroupRules().For(g.ID).Labels
@@ -208,9 +207,9 @@ func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify
 	if !known {
 		return notify.Unknown
 	}
-	problem := findings.Kind(a.Kind).Problem()
+	problem := diagnose.Kind(a.Kind).Problem()
 	at := slices.IndexFunc(d.Findings, func(f api.Finding) bool {
-		return findings.Kind(f.Kind).Problem() == problem && f.Severity != string(findings.Info)
+		return diagnose.Kind(f.Kind).Problem() == problem && f.Severity != string(diagnose.Info)
 	})
 	open := slices.IndexFunc(d.OpenIncidents, func(i api.Incident) bool { return i.Problem == problem || slices.Contains(i.OtherProblems, problem) })
 	if at >= 0 && !isOwn {
@@ -256,7 +255,7 @@ func tell(a *notify.Alert, i *incident.Incident) {
 	if parts == nil {
 		parts = shortanswer.LegacyParts(shortanswer.Answer(ended.Answer()))
 	}
-	a.Answer, a.Explain, a.ManualURL = slices.Clone(parts.Only(shortanswer.Suspect, shortanswer.Why)), "", findings.Kind(f.Kind).ManualURL()
+	a.Answer, a.Explain, a.ManualURL = slices.Clone(parts.Only(shortanswer.Suspect, shortanswer.Why)), "", diagnose.Kind(f.Kind).ManualURL()
 	a.ExplainsMore = false
 	a.Answer.Add(shortanswer.What, shortanswer.Essential, ended.Story()+describePeak(&i.Impact))
 	a.Answer.Add(shortanswer.Remark, shortanswer.Essential, describeOutcome(&ended))
@@ -297,7 +296,7 @@ func (o *Observation) isConfirmed(i *api.Incident, isOwn bool) bool {
 }
 
 func hasClusterProblem(d *api.Diagnosis) bool {
-	return slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return findings.Kind(f.Kind).ConcernsCluster() })
+	return slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return diagnose.Kind(f.Kind).Overlaps() == diagnose.Cluster })
 }
 
 // ownerSends reports whether the group's owner has the same alert as a in its Active list, given its diagnosis d.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/alerting/notify"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -116,5 +116,5 @@ func (o *Observation) handoverStatus(a *notify.Alert) (status notify.Status, isH
 }
 
 func (r *Rules) isSevereEnough(severity string) bool {
-	return findings.Severity(severity).Compare(findings.Severity(r.Config.Severity)) <= 0
+	return diagnose.Severity(severity).Compare(diagnose.Severity(r.Config.Severity)) <= 0
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -62,7 +62,7 @@ type claimHistory struct {
 	firstSeen time.Time
 	// coveredAt is when another group's firing alert last stood for it, and coveredAs the severity of that alert.
 	coveredAt time.Time
-	coveredAs findings.Severity
+	coveredAs diagnose.Severity
 	coveredBy string // that group
 }
 
@@ -135,7 +135,7 @@ func (o *Observation) peerClaims(ctx context.Context) []claim {
 // isWithheldByPeer reports whether a group's new owner has merged its alert, and would therefore never resolve it.
 func (o *Observation) isWithheldByPeer(ctx context.Context, a *notify.Alert) bool {
 	return slices.ContainsFunc(o.peerClaims(ctx), func(c claim) bool {
-		return c.Group == a.Group && !c.Firing && findings.Kind(c.Kind).Problem() == findings.Kind(a.Kind).Problem()
+		return c.Group == a.Group && !c.Firing && diagnose.Kind(c.Kind).Problem() == diagnose.Kind(a.Kind).Problem()
 	})
 }
 
@@ -153,7 +153,7 @@ func (o *Observation) ownClaims() (all []claim) {
 			continue
 		}
 		h := cmp.Or(previous[a.Key], &claimHistory{firstSeen: o.now})
-		if o.histories[a.Key] = h; findings.Severity(a.Severity).Compare(h.coveredAs) < 0 {
+		if o.histories[a.Key] = h; diagnose.Severity(a.Severity).Compare(h.coveredAs) < 0 {
 			h.coveredAt = time.Time{} // a warning does not stand for a critical alert
 		}
 		due := cmp.Or(a.Since, h.firstSeen).Add(max(o.Config.For, a.MinDuration))
@@ -175,7 +175,7 @@ func (o *Observation) wasCovered(h *claimHistory) bool {
 func (o *Observation) withholds(c, lead *claim) bool {
 	h := o.histories[c.alert.Key]
 	if c != lead && lead.Firing {
-		h.coveredAt, h.coveredAs, h.coveredBy = o.now, findings.Severity(lead.Severity), lead.Group
+		h.coveredAt, h.coveredAs, h.coveredBy = o.now, diagnose.Severity(lead.Severity), lead.Group
 	}
 	// An alert for a pause fires immediately, which would leave no time to learn of the others.
 	isNewPause := c.alert.Class == notify.Pause && o.now.Sub(h.firstSeen) < claimNotice
@@ -186,7 +186,7 @@ func (o *Observation) withholds(c, lead *claim) bool {
 // sidecars could disagree.
 func byPrecedence(a, b claim) int {
 	rank := func(c claim) int { return slices.Index([]bool{c.Firing, c.Due, true}, true) }
-	return cmp.Or(findings.Severity(a.Severity).Compare(findings.Severity(b.Severity)), rank(a)-rank(b),
+	return cmp.Or(diagnose.Severity(a.Severity).Compare(diagnose.Severity(b.Severity)), rank(a)-rank(b),
 		cmp.Compare(a.Group, b.Group), cmp.Compare(a.Kind, b.Kind))
 }
 

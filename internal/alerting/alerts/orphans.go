@@ -9,7 +9,6 @@ import (
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -39,7 +38,7 @@ func (o *Observation) inheritedOutage() (outage diagnose.PastOutage, wait int64)
 // inheritKey gives a new alert about an inherited outage the key under which the lost state has probably sent it, so that receivers
 // see a repetition. That key depends on whether all brokers were down when the outage became due, which hid the metadata log's files.
 func (o *Observation) inheritKey(a *notify.Alert) {
-	isOutage := slices.Contains(outageKinds, a.Kind) && a.Severity == string(findings.Critical)
+	isOutage := slices.Contains(outageKinds, a.Kind) && a.Severity == string(diagnose.Critical)
 	isNewState := o.now.Sub(o.Started).Milliseconds() <= maxMute
 	// A process that fetches or polls the metadata derives the same key again, or has lost the history too.
 	readsFiles := o.view.Metadata.Address == "" && !o.view.Image.Provenance().Polled()
@@ -86,7 +85,7 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 	add := func(kind, broker, summary string, of []kafka.NodeID) {
 		a := notify.Alert{
 			Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: kind, Broker: broker}, Brokers: of,
-			Severity: string(findings.Warning), Since: timeOf(since), URL: o.link("cluster", nil),
+			Severity: string(diagnose.Warning), Since: timeOf(since), URL: o.link("cluster", nil),
 		}
 		a.Answer.Add(shortanswer.What, shortanswer.Essential, summary)
 		a.Answer.Add(shortanswer.Why, shortanswer.Essential, "kraftside lost its state during the outage, so it resolves any alert that it may have sent.")

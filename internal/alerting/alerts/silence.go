@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -21,7 +21,7 @@ type Notices struct {
 // Of returns the state of the notification for a group's critical finding.
 func (n *Notices) Of(group, kind string) *api.Notification {
 	if last := n.last.Load(); last != nil {
-		if found := (*last)[groupProblem{group, findings.Kind(kind).Problem()}]; found != nil {
+		if found := (*last)[groupProblem{group, diagnose.Kind(kind).Problem()}]; found != nil {
 			return found
 		}
 	}
@@ -37,7 +37,7 @@ type notice struct {
 // note records a notice for the critical symptoms that match.
 func (o *Observation) note(d *incident.Observation, matches func(*incident.Symptom) bool, n notice) {
 	for i := range d.Symptoms {
-		if s := &d.Symptoms[i]; s.Severity == string(findings.Critical) && (matches == nil || matches(s)) {
+		if s := &d.Symptoms[i]; s.Severity == string(diagnose.Critical) && (matches == nil || matches(s)) {
 			if o.notices[groupProblem{d.Group, s.Problem}] = n; n.reason != nil && o.firingKind(d.Group, s) != "" {
 				o.notices[groupProblem{d.Group, s.Problem}] = because(api.NotificationSent, "") // before the reason applied
 			}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 )
 
@@ -37,7 +36,7 @@ func (o *Observation) continueTopicAlerts(active []notify.Alert) {
 		}
 		if next != nil {
 			next.Key = earlier.Key
-			o.clusterProblems[next.Key] = findings.Severity(next.Severity)
+			o.clusterProblems[next.Key] = diagnose.Severity(next.Severity)
 		}
 	}
 }

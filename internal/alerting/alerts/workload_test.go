@@ -20,7 +20,7 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/test/harness/webtest"
@@ -247,8 +247,8 @@ func simulateWorkloads(t *testing.T, all []*workload, duration time.Duration) {
 		}
 		rules := &Rules{
 			Config: settings, Started: monday, Sender: n, GroupRules: func() *grouprules.List { return nil },
-			Checker: func(v *pipeline.View, now time.Time) *findings.Checker {
-				return findings.NewChecker(v, now, c.AppendOffsets, tracker)
+			Checker: func(v *pipeline.View, now time.Time) *diagnose.Checker {
+				return diagnose.NewChecker(v, now, c.AppendOffsets, tracker)
 			},
 		}
 		for now := step; now <= duration; now += step {

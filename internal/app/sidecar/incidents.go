@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/pause"
@@ -28,10 +28,10 @@ func (s *Sidecar) diagnosisInterval(unsteady int, patience time.Duration) time.D
 	return min(max(minDiagnosisInterval, patience*spacing), maxDiagnosisInterval)
 }
 
-func (s *Sidecar) checker(v *pipeline.View, now time.Time) *findings.Checker {
-	c := findings.NewChecker(v, now, s.commits, s.lag).WithRules(s.groupRules())
+func (s *Sidecar) checker(v *pipeline.View, now time.Time) *diagnose.Checker {
+	c := diagnose.NewChecker(v, now, s.commits, s.lag).WithRules(s.groupRules())
 	c.WithHealth(func() *health.Health { return s.healthOf(v) })
-	if needsAllText := s.notifies() && s.config.Notify.Severity == string(findings.Info); needsAllText {
+	if needsAllText := s.notifies() && s.config.Notify.Severity == string(diagnose.Info); needsAllText {
 		return c
 	}
 	return c.WithReuse()

@@ -9,7 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	libraries "github.com/kraftside/kraftside/internal/protocol/clients"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
@@ -130,7 +130,7 @@ func (m *measurement) watch(ctx context.Context, deadline time.Time) {
 func (m *measurement) pollCoordinators(ctx context.Context) {
 	m.polled = time.Now()
 	m.polls.start(ctx, m.Sidecar)
-	if m.lag != nil && m.anyGroup(func(_ *findings.Checker, g *pipeline.Group) bool { return g.Type == groups.Share }) {
+	if m.lag != nil && m.anyGroup(func(_ *diagnose.Checker, g *pipeline.Group) bool { return g.Type == groups.Share }) {
 		m.readShareOffsets(ctx)
 	}
 }
@@ -158,7 +158,7 @@ func (m *measurement) sample(ctx context.Context, patience time.Duration) {
 }
 
 // anyGroup reports whether test holds for any group that the query is about.
-func (m *measurement) anyGroup(test func(*findings.Checker, *pipeline.Group) bool) bool {
+func (m *measurement) anyGroup(test func(*diagnose.Checker, *pipeline.Group) bool) bool {
 	v := m.View()
 	checker := m.checker(v, time.Now()).WithoutCauses()
 	for g := range v.GroupsFrom(m.config.Focus) {
@@ -175,7 +175,7 @@ func (m *measurement) anyGroup(test func(*findings.Checker, *pipeline.Group) boo
 // widenIfNeeded requests the other groups if a query about one group depends on them: to find the cause of a problem, to find the
 // workers of a connector, or to suggest a similar name.
 func (m *measurement) widenIfNeeded() {
-	standsAlone := func(c *findings.Checker, g *pipeline.Group) bool {
+	standsAlone := func(c *diagnose.Checker, g *pipeline.Group) bool {
 		mayGetProblem := !g.Polled && m.isUndecided(c, g) // a few seconds of polls rarely prove one
 		return !c.HasProblem(g) && !mayGetProblem && !strings.HasPrefix(g.ID, libraries.SinkGroupPrefix)
 	}
@@ -188,7 +188,7 @@ func (m *measurement) widenIfNeeded() {
 
 // isUndecided reports whether a few more seconds may change a group's diagnosis: its rebalance may end, new messages may prove that
 // its backlog is more than transaction markers, or its next commits may show whether it is catching up.
-func (m *measurement) isUndecided(c *findings.Checker, g *pipeline.Group) bool {
+func (m *measurement) isUndecided(c *diagnose.Checker, g *pipeline.Group) bool {
 	l := m.lag.Group(g.ID)
 	if l == nil || l.Dormant {
 		return g.Rebalancing != nil

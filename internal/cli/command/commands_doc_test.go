@@ -17,7 +17,12 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/app/demo"
 	"github.com/kraftside/kraftside/internal/cli/answer"
+	"github.com/kraftside/kraftside/internal/cli/check"
+	"github.com/kraftside/kraftside/internal/cli/imagediff"
+	kube "github.com/kraftside/kraftside/internal/cli/kubernetes"
+	"github.com/kraftside/kraftside/internal/cli/snippet"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -163,8 +168,8 @@ func writeCommand(b *strings.Builder, c *cobra.Command, groups []flagGroup) {
 	if shared := writeFlags(b, c.LocalFlags(), groups); len(shared) > 0 {
 		writeParagraph(b, "Accepts "+humanize.And(shared)+".")
 	}
-	for _, call := range calls {
-		if variant, ok := strings.CutPrefix(call.command+" ", name+" "); ok && call.prints != nil && !c.HasSubCommands() {
+	for _, call := range jsonOutputs {
+		if variant, ok := strings.CutPrefix(call.command+" ", name+" "); ok && !c.HasSubCommands() {
 			writeParagraph(b, "With `"+variant+"-o json`: `"+jsonOutline(reflect.TypeOf(call.prints))+"`")
 		}
 	}
@@ -265,4 +270,28 @@ func writeParagraph(b *strings.Builder, text string) {
 	for _, line := range regexp.MustCompile(`.{1,120}( |$)`).FindAllString(text, -1) {
 		b.WriteString(strings.TrimSpace(line) + "\n")
 	}
+}
+
+// jsonOutputs lists the type that each command prints with -o json. Commands that print Kafka records have none.
+var jsonOutputs = []struct {
+	command string
+	prints  any
+}{
+	{"status", answer.Status{}},
+	{"groups", answer.Groups{}},
+	{"explain", answer.Explanation{}},
+	{"incidents", answer.IncidentList{}},
+	{"report", api.Report{}},
+	{"history", answer.History{}},
+	{"advise", answer.Advice{}},
+	{"whatif", answer.Whatif{}},
+	{"verify", answer.Verify{}},
+	{"diff", imagediff.Report{}},
+	{"check", check.Report{}},
+	{"render", snippet.Snippet{}},
+	{"demo", demo.Summary{}},
+	{"version", version{}},
+	{"config check", checkedConfig{}},
+	{"notify test", sentSamples{}},
+	{"upgrade-in-place", kube.Upgrade{}},
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -97,7 +97,7 @@ func TestReportOnTheClusterIncludesItsBrokers(t *testing.T) {
 	c.each(func(s *testSidecar) {
 		s.Metadata(`BrokerRegistrationChangeRecord {"brokerId":3,"brokerEpoch":1,"fenced":1}`,
 			`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[3],"leader":-1}`)
-		findings.NewChecker(s.View(), s.Now(), s.AppendOffsets, nil).UpdateIncidents(nil)
+		diagnose.NewChecker(s.View(), s.Now(), s.AppendOffsets, nil).UpdateIncidents(nil)
 	})
 	for _, about := range []string{"--broker 3", "--cluster", "--cluster --since 24h"} {
 		report := c.expect(cli.OK, "report --server $1 "+about)

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/ask"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/internal/text/display"
@@ -47,7 +47,7 @@ type Files struct {
 	client    *ask.Client
 	brokerLog *api.BrokerLog // nil unless UseBrokerLog was called
 	view      *pipeline.View
-	commits   findings.Commits
+	commits   diagnose.CommitsFunc
 	missing   []api.Missing
 	// noMetadata is the error of the queries that need the metadata log, or nil if that log was read.
 	noMetadata error
@@ -85,7 +85,7 @@ func Open(ctx context.Context, d Dirs, version string, out *display.Output) (*Fi
 		return nil, err
 	}
 	f := &Files{view: r.View(), commits: r.AppendOffsets, Newest: r.now()}
-	findings.NewChecker(f.view, f.Newest, r.AppendOffsets, nil).UpdateIncidents(nil)
+	diagnose.NewChecker(f.view, f.Newest, r.AppendOffsets, nil).UpdateIncidents(nil)
 	f.Notes, f.Damage = classifyErrors(unread)
 	switch {
 	case len(d.Offsets) == 0:

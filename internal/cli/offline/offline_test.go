@@ -16,7 +16,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/ask"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/protocol/logdir"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/internal/text/display"
@@ -103,7 +103,7 @@ func TestResultsMatchSidecar(t *testing.T) {
 	var want []*api.Group
 	for g := range v.GroupsFrom("") {
 		one := api.NewGroup(v, g)
-		one.Diagnosis = api.NewDiagnosis(findings.NewChecker(v, d.Now(), d.AppendOffsets, nil).Check(g))
+		one.Diagnosis = api.NewDiagnosis(diagnose.NewChecker(v, d.Now(), d.AppendOffsets, nil).Check(g))
 		want = append(want, one)
 	}
 	require.Len(t, want, 2)

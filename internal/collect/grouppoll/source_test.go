@@ -17,7 +17,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
@@ -325,13 +325,13 @@ func TestShareOffsetsReset(t *testing.T) {
 	}
 }
 
-func (c *cluster) diagnose(id string, tracker *lag.Tracker) findings.Report {
+func (c *cluster) diagnose(id string, tracker *lag.Tracker) diagnose.Report {
 	c.pipeline.Tick(c.now())
 	v := c.pipeline.View()
 	g, _ := v.Group(id)
-	report := findings.NewChecker(v, c.now(), c.pipeline.AppendOffsets, tracker).Check(g)
+	report := diagnose.NewChecker(v, c.now(), c.pipeline.AppendOffsets, tracker).Check(g)
 	for _, f := range report.Findings {
-		require.Equal(c, rebalance.Likely, f.Confidence, f.Summary)
+		require.Equal(c, rebalance.Likely, f.Confidence, f.Text.Summary)
 	}
 	return report
 }
@@ -383,7 +383,7 @@ func TestOffsetEvents(t *testing.T) {
 		require.Equal(c, []any{"rewound", "likely", int64(100)}, []any{e.Kind, e.Confidence, *e.Messages})
 		require.Equal(c, &api.Polled{From: api.Time(from), Until: api.Time(from + interval.Milliseconds())}, e.Polled)
 		require.NotContains(c, e.Detail, "record")
-		require.Equal(c, findings.Kind("offsetsRewound"), c.diagnose("g", nil).Findings[0].Kind)
+		require.Equal(c, diagnose.Kind("offsetsRewound"), c.diagnose("g", nil).Findings[0].Kind)
 	})
 }
 
@@ -411,7 +411,7 @@ func TestStuckOffset(t *testing.T) {
 			}
 		}
 		f := c.diagnose("g", tracker).Findings[0]
-		require.Equal(c, []any{findings.Kind("stuck"), map[string][]int32{"orders": {0}}}, []any{f.Kind, f.Partitions})
+		require.Equal(c, []any{diagnose.Kind("stuck"), map[string][]int32{"orders": {0}}}, []any{f.Kind, f.Partitions})
 	})
 }
 

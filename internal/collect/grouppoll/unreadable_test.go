@@ -12,7 +12,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
@@ -187,7 +187,7 @@ func (c *logCluster) run(polls int, commits bool) {
 		c.poll()
 		c.pipeline.Tick(c.now())
 		c.tracker.Round(c.Context())
-		findings.NewChecker(c.pipeline.View(), c.now(), c.pipeline.AppendOffsets, c.tracker).UpdateIncidents(nil)
+		diagnose.NewChecker(c.pipeline.View(), c.now(), c.pipeline.AppendOffsets, c.tracker).UpdateIncidents(nil)
 	}
 }
 
@@ -196,7 +196,7 @@ const stallPolls = 160
 
 func (c *logCluster) problems() (all string) {
 	for _, f := range c.diagnose("g", c.tracker).Findings {
-		if f.Severity != findings.Info {
+		if f.Severity != diagnose.Info {
 			all += fmt.Sprint(f.Kind, " ", f.Severity, " ", f.Members)
 		}
 	}

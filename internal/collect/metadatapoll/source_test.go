@@ -16,7 +16,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
@@ -265,10 +265,10 @@ func TestUnlistedTopic(t *testing.T) {
 			tracker := lag.New(lag.Options{Pipeline: w.Pipeline})
 			tracker.Round(w.t.Context())
 			g, _ := w.View().Group("g")
-			report := findings.NewChecker(w.View(), time.Now(), nil, nil).Check(g)
+			report := diagnose.NewChecker(w.View(), time.Now(), nil, nil).Check(g)
 			require.Equal(w.t, c.missing, len(api.NewSingleGroup(w.View(), g).MissingTopics) > 0, name)
 			if c.missing {
-				require.Equal(w.t, []any{findings.Kind("topicMissing"), rebalance.Likely},
+				require.Equal(w.t, []any{diagnose.Kind("topicMissing"), rebalance.Likely},
 					[]any{report.Findings[0].Kind, report.Findings[0].Confidence}, name)
 				return
 			}

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/platform/fault"
@@ -24,9 +24,9 @@ func (s *Server) group(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-// checker returns a findings.Checker for the groups in v, for use within one request.
-func (s *Server) checker(v *pipeline.View) *findings.Checker {
-	c := findings.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag()).WithRules(s.o.GroupRules()).WithReuse()
+// checker returns a diagnose.Checker for the groups in v, for use within one request.
+func (s *Server) checker(v *pipeline.View) *diagnose.Checker {
+	c := diagnose.NewChecker(v, s.o.Now(), s.o.Commits, s.o.Lag()).WithRules(s.o.GroupRules()).WithReuse()
 	return c.WithHealth(func() *health.Health { return s.healthOf(v) })
 }
 

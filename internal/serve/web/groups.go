@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -62,9 +62,9 @@ func (s *Server) addSettings(g *api.Group) {
 }
 
 // pageChecker returns a function that returns one checker for the groups of a page, which all come from the same view.
-func (s *Server) pageChecker() func(*pipeline.View) *findings.Checker {
-	var checker *findings.Checker
-	return func(v *pipeline.View) *findings.Checker {
+func (s *Server) pageChecker() func(*pipeline.View) *diagnose.Checker {
+	var checker *diagnose.Checker
+	return func(v *pipeline.View) *diagnose.Checker {
 		if checker == nil {
 			checker = s.checker(v)
 		}

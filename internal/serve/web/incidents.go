@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/pipeline"
@@ -129,8 +129,8 @@ func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error)
 	if err != nil {
 		return nil, err
 	}
-	severity := findings.Severity(q.Get("severity"))
-	if severity != "" && severity != findings.Critical && severity != findings.Warning {
+	severity := diagnose.Severity(q.Get("severity"))
+	if severity != "" && severity != diagnose.Critical && severity != diagnose.Warning {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "severity: %.40q is not critical or warning", severity)
 	}
 	if subjects := q.Get("subjects"); subjects != "" && subjects != "groups" && subjects != "all" {
@@ -150,7 +150,7 @@ func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error)
 		// A reconstructed incident was last seen when it was reconstructed, which can be long after its end.
 		wasSeen := i.Ongoing || i.LastSeen >= api.Time(since) && !i.Reconstructed
 		wasOpen := wasSeen || i.End != nil && *i.End >= api.Time(since)
-		isSevere := severity != findings.Critical || i.Severity == string(findings.Critical)
+		isSevere := severity != diagnose.Critical || i.Severity == string(diagnose.Critical)
 		return wasOpen && isSevere && (!p.hasAfter || api.CompareIncidents(after, i) < 0)
 	}, nil
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -125,7 +125,7 @@ func likelyReporters(m *image.MetadataImage) []kafka.NodeID {
 
 // addNotification says whether a group's finding has been sent, if it is critical and this sidecar sends notifications.
 func (s *Server) addNotification(group string, f *api.Finding) {
-	if s.o.Notification != nil && f.Severity == string(findings.Critical) {
+	if s.o.Notification != nil && f.Severity == string(diagnose.Critical) {
 		f.Notification = s.o.Notification(group, f.Kind)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -45,11 +45,11 @@ func (s *Server) brokerLog(w http.ResponseWriter, r *http.Request) error {
 
 // withPeerLogs returns a copy of v that also has the peers' events about a group, or nil if they have none or are not needed.
 // report is the group's diagnosis without them.
-func (s *Server) withPeerLogs(r *http.Request, v *pipeline.View, group string, report findings.Report) *pipeline.View {
+func (s *Server) withPeerLogs(r *http.Request, v *pipeline.View, group string, report diagnose.Report) *pipeline.View {
 	var topics []string
 	hasProblem := false
 	for i := range report.Findings {
-		if f := &report.Findings[i]; f.Severity == findings.Warning || f.Severity == findings.Critical {
+		if f := &report.Findings[i]; f.Severity == diagnose.Warning || f.Severity == diagnose.Critical {
 			hasProblem, topics = true, slices.AppendSeq(topics, maps.Keys(f.Partitions))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/logs/brokerlog"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -110,7 +110,7 @@ func TestNoPeerLogsWithoutLocalLog(t *testing.T) {
 func (s *logScenario) peerEvents() (lines []string, took time.Duration) {
 	two, start := s.sidecars[2], time.Now()
 	r, _ := localRequest("/v1/groups/storm")
-	report := findings.Report{Findings: []findings.Finding{{Severity: findings.Warning, Partitions: map[string][]int32{"orders": {0}}}}}
+	report := diagnose.Report{Findings: []diagnose.Finding{{Severity: diagnose.Warning, Partitions: map[string][]int32{"orders": {0}}}}}
 	if v := two.server.withPeerLogs(r, two.View(), "storm", report); v != nil {
 		for _, e := range v.BrokerLog.Select("storm", v.BrokerLog.Topics(), v.BrokerLog.Hosts()) {
 			lines = append(lines, e.Line)

@@ -23,7 +23,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/platform/fault"
@@ -63,7 +63,7 @@ type Options struct {
 	// Lag returns the consumer lag tracker. Both the function and its result may be nil.
 	Lag func() *lag.Tracker
 	// Commits returns a group's committed offsets. If it is nil, diagnoses report commits as unchecked.
-	Commits findings.Commits
+	Commits diagnose.CommitsFunc
 	// Traffic responds to a peer's request for the topics' high watermarks or baselines, in an internal format. It may be nil.
 	Traffic func(ctx context.Context, request []byte) ([]byte, error)
 	// TopicSizes measures some topics, sorted by name, on the leaders that this process is responsible for. It may be nil.

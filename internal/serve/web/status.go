@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
@@ -100,7 +100,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 	if v.MetadataKnown() {
 		if h := s.healthOf(v); h != nil {
 			found, _ := checker.CheckSubject(subject.OfCluster())
-			found.Findings = slices.DeleteFunc(found.Findings, func(f findings.Finding) bool { return f.Severity == findings.Info })
+			found.Findings = slices.DeleteFunc(found.Findings, func(f diagnose.Finding) bool { return f.Severity == diagnose.Info })
 			out.Health, out.Findings = api.NewHealth(v, h), api.NewDiagnosis(found).Findings
 		}
 	}
@@ -128,7 +128,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 }
 
 // summarizeLag returns the same as api.SummarizeLag for all groups, but only counts the healthy ones.
-func summarizeLag(checker *findings.Checker) *api.LagStatus {
+func summarizeLag(checker *diagnose.Checker) *api.LagStatus {
 	unverified, numHealthy := checker.Triage()
 	summary := api.SummarizeLag(checker.BriefLagsOf(unverified))
 	if numHealthy > 0 {

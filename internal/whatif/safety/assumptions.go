@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/throttle"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -74,7 +74,7 @@ func describeAssumption(kind whatif.AssumptionKind, ids ...kafka.NodeID) (doubt,
 const removeThrottle = "first remove the throttle, or raise it and wait until the replicas are in sync"
 
 // heldBack returns the finding about a broker that a throttle has kept out of sync for long enough to show a trend, or nil.
-func (c *Cluster) heldBack(a whatif.Assumption) *findings.Finding {
+func (c *Cluster) heldBack(a whatif.Assumption) *diagnose.Finding {
 	if a.Kind != whatif.OutrunsThrottle || !c.lagsUnderThrottle(a.Broker) {
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/internal/whatif"
@@ -25,7 +25,7 @@ type Cluster struct {
 	// HasQuorum is false in ZooKeeper mode.
 	HasQuorum bool
 	// Findings holds the problems of the cluster and its brokers.
-	Findings []findings.Finding
+	Findings []diagnose.Finding
 	// IsCurrent is false if Image is only the last known metadata.
 	IsCurrent bool
 	// Now is in Unix milliseconds.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/whatif"
@@ -15,16 +15,16 @@ import (
 // of sync.
 
 // blockingKinds are the findings during which the controllers cannot move a leader, or apply any other change.
-var blockingKinds = []findings.Kind{"clusterUnreachable", "quorumLost", "brokerUnresponsive"}
+var blockingKinds = []diagnose.Kind{"clusterUnreachable", "quorumLost", "brokerUnresponsive"}
 
 // isUnreliable reports whether a finding is about a broker that the metadata shows as working, but that may fail at any time, or that
 // clients cannot use.
-func isUnreliable(f *findings.Finding) bool {
+func isUnreliable(f *diagnose.Finding) bool {
 	switch f.Kind {
 	case "brokerFlapping", "isrFlapping", "leaderUnreachable", "clientsCannotConnect":
 		return true
 	case "diskFilling", "certificateExpiring":
-		return f.Severity == findings.Critical
+		return f.Severity == diagnose.Critical
 	}
 	return false
 }
@@ -33,14 +33,14 @@ func (c *Cluster) problems(simulated *whatif.Plan, p plan) (all []check) {
 	var others []string
 	for i := range c.Findings {
 		f := &c.Findings[i]
-		summary := humanize.Escape(f.Summary)
+		summary := humanize.Escape(f.Text.Summary)
 		switch {
 		case slices.Contains(blockingKinds, f.Kind) && !c.onlyStarts(p):
 			all = append(all, unsafe(problems, summary+". The controllers cannot apply a change", "repair that first; see kraftside status"))
 		case f.Subject.Kind == subject.Broker && isUnreliable(f) && c.reliesOn(simulated, p, f):
 			all = append(all, unknown(problems, summary+". The change relies on that broker",
 				fmt.Sprintf("repair that first; see kraftside explain --broker %d", f.Subject.NodeID())))
-		case f.Severity != findings.Info:
+		case f.Severity != diagnose.Info:
 			others = append(others, summary)
 		}
 	}
@@ -56,7 +56,7 @@ func (c *Cluster) problems(simulated *whatif.Plan, p plan) (all []check) {
 // onlyStarts reports whether a plan does nothing but restart brokers that have already failed.
 func (c *Cluster) onlyStarts(p plan) bool {
 	hasFailed := func(id kafka.NodeID) bool {
-		return slices.Contains(c.Health.Down, id) || slices.ContainsFunc(c.Findings, func(f findings.Finding) bool {
+		return slices.Contains(c.Health.Down, id) || slices.ContainsFunc(c.Findings, func(f diagnose.Finding) bool {
 			return f.Kind == "brokerUnresponsive" && f.Subject.NodeID() == id
 		})
 	}
@@ -66,7 +66,7 @@ func (c *Cluster) onlyStarts(p plan) bool {
 }
 
 // reliesOn reports whether a plan needs the unreliable broker that a finding is about.
-func (c *Cluster) reliesOn(simulated *whatif.Plan, p plan, f *findings.Finding) bool {
+func (c *Cluster) reliesOn(simulated *whatif.Plan, p plan, f *diagnose.Finding) bool {
 	broker, stopped := f.Subject.NodeID(), p.stopped(c.Image)
 	// Restarting a broker with a fault does not depend on it, but a broker with a full disk does not start again.
 	mayStayDown := f.Kind == "diskFilling" && slices.Contains(stopped, broker) && !p.unregisters(broker)

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -58,7 +58,7 @@ func newCluster(tb testing.TB, sidecars, groups int) *cluster {
 		c.writeGroups(c.commit)
 		c.each(func(s *sidecar) {
 			s.tracker.Round(tb.Context())
-			findings.NewChecker(s.View(), s.Now(), s.AppendOffsets, s.tracker).WithReuse().UpdateIncidents(nil)
+			diagnose.NewChecker(s.View(), s.Now(), s.AppendOffsets, s.tracker).WithReuse().UpdateIncidents(nil)
 		})
 	}
 	c.each(func(s *sidecar) { // the rounds above bypass the peers to save time

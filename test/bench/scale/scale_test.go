@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/test/bench/process"
 	"github.com/kraftside/kraftside/web/api"
@@ -185,7 +185,7 @@ func compare(b *testing.B, n int, build func(testing.TB, int) *cluster) {
 	row("one lag round", func(s *sidecar) int { return s.cluster.tracker.Round(b.Context()) })
 	row("one sweep for incidents and alerts", func(s *sidecar) int {
 		c := s.cluster
-		findings.NewChecker(c.View(), c.Now(), c.AppendOffsets, c.tracker).WithReuse().UpdateIncidents(nil)
+		diagnose.NewChecker(c.View(), c.Now(), c.AppendOffsets, c.tracker).WithReuse().UpdateIncidents(nil)
 		return 1
 	})
 	fmt.Fprintln(out, "generate and replay the logs\t"+pair(float64(built[0]), float64(built[1]), 1e6))

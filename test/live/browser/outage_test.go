@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/kafka"
@@ -39,7 +39,7 @@ func outage(t *testing.T, records ...string) *webtest.Cluster {
 	c.Metadata(records...)
 	for range 5 {
 		c.Wait(time.Minute)
-		checker := findings.NewChecker(c.View(), c.Now(), c.AppendOffsets, nil)
+		checker := diagnose.NewChecker(c.View(), c.Now(), c.AppendOffsets, nil)
 		checker.ObserveCluster()
 		checker.UpdateIncidents(func(*pipeline.Group, *incident.Observation) {})
 	}

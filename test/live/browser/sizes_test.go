@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -65,7 +65,7 @@ func (s size) serve(t testing.TB) string {
 		}
 		c.Groups(0, lines...)
 		if tracker.Round(t.Context()); round%6 == 5 {
-			findings.NewChecker(c.View(), c.Now(), c.AppendOffsets, tracker).UpdateIncidents(nil)
+			diagnose.NewChecker(c.View(), c.Now(), c.AppendOffsets, tracker).UpdateIncidents(nil)
 		}
 	}
 	return behindProxy(t, c, web.Options{ClusterName: "prod", Access: web.Access{AllowAnonymous: true}, Lag: func() *lag.Tracker { return tracker }})

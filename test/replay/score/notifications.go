@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -55,7 +55,7 @@ func (j *judge) isOutsideFault(at time.Time) bool {
 
 // checkPages finds the time to page, and false, late and missed pages.
 func (j *judge) checkPages() {
-	isClusterFault := slices.ContainsFunc(j.Causes, func(term string) bool { return findings.Kind(term).ConcernsCluster() })
+	isClusterFault := slices.ContainsFunc(j.Causes, func(term string) bool { return diagnose.Kind(term).Overlaps() == diagnose.Cluster })
 	for _, n := range slices.SortedStableFunc(slices.Values(slices.Concat(j.notifications, j.mentions)), byTime) {
 		concernsGroup := n.Group != "" || isClusterFault
 		switch {
@@ -91,7 +91,7 @@ func (j *judge) hasDisguise() bool {
 }
 
 // isLoss reports whether the message is about lost messages, which have an alert of their own.
-func (n notification) isLoss() bool { return incident.IsLoss(findings.Kind(n.Kind).Problem()) }
+func (n notification) isLoss() bool { return incident.IsLoss(diagnose.Kind(n.Kind).Problem()) }
 
 // alert returns the group's messages about losses or about other findings, starting with the first firing message after the fault.
 func (j *judge) alert(ofLoss bool) (messages []notification) {

@@ -479,7 +479,7 @@ func (m *replay) ask(t *testing.T, o *observation, client *http.Client, id strin
 	get(t, client, "/v1/groups/"+url.PathEscape(id), &o.group)
 	get(t, client, "/v1/groups/"+url.PathEscape(id)+"/rebalances?last=100", &o.rebalances)
 	if subject, has := m.subjectOf[id]; has {
-		o.aboutSubject = diagnose(t, client, subject)
+		o.aboutSubject = diagnoseSubject(t, client, subject)
 	}
 	if m.onQuestion != nil {
 		m.onQuestion(t, client, id)

@@ -37,8 +37,8 @@ func (d diagnosis) about(s Subject) diagnosis {
 	return d
 }
 
-// diagnose returns a subject's diagnosis, or nil if kraftside does not know. The cluster's includes findings about its brokers.
-func diagnose(t *testing.T, client *http.Client, s Subject) *diagnosis {
+// diagnoseSubject returns a subject's diagnosis, or nil if kraftside does not know. The cluster's includes findings about its brokers.
+func diagnoseSubject(t *testing.T, client *http.Client, s Subject) *diagnosis {
 	var response struct{ Diagnosis *diagnosis }
 	get(t, client, s.diagnosisPath(), &response)
 	return response.Diagnosis
@@ -47,14 +47,14 @@ func diagnose(t *testing.T, client *http.Client, s Subject) *diagnosis {
 // sampleSubjects reads the findings about the cluster, about every broker, and about up to two topics.
 func (m *replay) sampleSubjects(t *testing.T, client *http.Client) {
 	add := func(s Subject, d diagnosis) { m.subjects[s] = append(m.subjects[s], sample{time.Now(), d}) }
-	if d := diagnose(t, client, WholeCluster); d != nil {
+	if d := diagnoseSubject(t, client, WholeCluster); d != nil {
 		add(WholeCluster, d.about(WholeCluster))
 		for _, id := range m.recording.Brokers() {
 			add(Broker(id), d.about(Broker(id)))
 		}
 	}
 	for _, topic := range topicsToSample(m.recording, time.Now().Truncate(topicTurn)) {
-		if d := diagnose(t, client, Topic(topic)); d != nil {
+		if d := diagnoseSubject(t, client, Topic(topic)); d != nil {
 			add(Topic(topic), d.about(Topic(topic))) // it may also repeat a finding about the cluster, which was sampled above
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/internal/app/demo/recording"
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/findings"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -72,7 +72,7 @@ func (r *Replay) Tick(ctx context.Context, now time.Time) error {
 	if at-r.roundAt >= roundInterval {
 		r.roundAt = at
 		r.Lag.Round(ctx)
-		findings.NewChecker(r.Pipeline.View(), now, r.Pipeline.AppendOffsets, r.Lag).UpdateIncidents(nil)
+		diagnose.NewChecker(r.Pipeline.View(), now, r.Pipeline.AppendOffsets, r.Lag).UpdateIncidents(nil)
 	}
 	return nil
 }

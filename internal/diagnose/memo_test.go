@@ -1,4 +1,4 @@
-package findings
+package diagnose
 
 import (
 	"context"
@@ -299,9 +299,9 @@ func (w *world) checker() *Checker {
 // describe runs a sweep and a scrape, in either order, and returns their results and the number of steady groups.
 func (w *world) describe(reuses bool, seen map[Kind]bool) (lines []string, steady int) {
 	c := w.checker()
-	lags := c.Lags()
+	lags := c.Lags
 	if reuses {
-		lags = c.WithReuse().BriefLags()
+		lags = c.WithReuse().BriefLags
 	}
 	sweep := func() {
 		c.UpdateIncidents(func(_ *pipeline.Group, o *incident.Observation) {

@@ -259,7 +259,7 @@ func (r *reading) partitions(v *pipeline.View, fresh pipeline.Freshness) {
 	var lag int64
 	problems := make(map[offsetslog.ProblemKind]int)
 	var anomalies groups.Anomalies
-	all := api.OffsetsPartitions(v)
+	all := v.FollowedPartitions()
 	for i := range all {
 		p := &all[i]
 		if p.Answers {

@@ -94,17 +94,17 @@ type Answer struct {
 	// Rebalance is present if the last rebalances are the problem, or if nothing is wrong.
 	Rebalance *RebalanceAnswer `json:"rebalance,omitempty"`
 
-	// shortWhere, shortWhy and shortNotChecked implement Shorter. They are empty in a decoded answer.
-	shortWhere, shortWhy, shortNotChecked string
+	// ShortWhere, ShortWhy and ShortNotChecked implement Shorter. They are empty in a decoded answer.
+	ShortWhere, ShortWhy, ShortNotChecked string `json:"-"`
 }
 
 // Shorter returns the answer with less evidence in Where and Why, and no reasons in NotChecked, for an output that lacks room. It
 // has an effect only on a result of NewAnswer.
 func (a *Answer) Shorter() Answer {
 	short := *a
-	short.Where, short.Why = cmp.Or(a.shortWhere, a.Where), cmp.Or(a.shortWhy, a.Why)
+	short.Where, short.Why = cmp.Or(a.ShortWhere, a.Where), cmp.Or(a.ShortWhy, a.Why)
 	if a.NotChecked != "" {
-		short.NotChecked = cmp.Or(a.shortNotChecked, a.NotChecked)
+		short.NotChecked = cmp.Or(a.ShortNotChecked, a.NotChecked)
 	}
 	return short
 }
@@ -180,15 +180,15 @@ func (a *Answer) describeFinding(g *Group, f *Finding, date shortanswer.Dating) 
 	a.Effects = humanize.Escape(s.Effects)
 	parts := f.parts()
 	why, _ := parts.Only(shortanswer.Suspect, shortanswer.Why).Shorter(shortanswer.OtherGuess)
-	a.shortWhere = humanize.Escape(parts.UpTo(shortanswer.Essential).Text(shortanswer.Where, date))
-	a.shortWhy = humanize.Escape(why.Reason(date))
+	a.ShortWhere = humanize.Escape(parts.UpTo(shortanswer.Essential).Text(shortanswer.Where, date))
+	a.ShortWhy = humanize.Escape(why.Reason(date))
 }
 
 // describeCalm describes a diagnosed group that has no problem.
 func (a *Answer) describeCalm(g *Group, date shortanswer.Dating) {
 	d, name := g.Diagnosis, humanize.Name(g.Group)
 	a.Impact = describeImpact(g, true)
-	a.NotChecked, a.shortNotChecked = humanize.Escape(strings.Join(d.Unchecked, "; ")), d.describeUnchecked()
+	a.NotChecked, a.ShortNotChecked = humanize.Escape(strings.Join(d.Unchecked, "; ")), d.describeUnchecked()
 	state, lead := g.standing()
 	switch {
 	case state == isIgnored:

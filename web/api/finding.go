@@ -170,7 +170,7 @@ func newFinding(f *diagnose.Finding) Finding {
 
 // Problem returns the most severe finding, or nil if there is none above the severity "info". d may be nil.
 func (d *Diagnosis) Problem() *Finding {
-	if d == nil || len(d.Findings) == 0 || d.Findings[0].Severity == string(diagnose.Info) {
+	if d == nil || len(d.Findings) == 0 || d.Findings[0].Severity == "info" {
 		return nil
 	}
 	return &d.Findings[0]

@@ -158,7 +158,7 @@ func (i *Incident) About() subject.ID {
 // HasEnded reports whether the problem is known to be over. It is false if the incident is open, or if it was closed only
 // because the problem could not be checked any longer.
 func (i *Incident) HasEnded() bool {
-	return i.End != nil && (i.Outcome == nil || *i.Outcome != string(incident.Unknown))
+	return i.End != nil && (i.Outcome == nil || *i.Outcome != "unknown")
 }
 
 // KnownUntil returns the latest time at which the problem is known to have existed.

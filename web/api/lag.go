@@ -254,16 +254,6 @@ type LaggingGroup struct {
 
 const maxLagging = 10
 
-// NewLagStatus summarizes the groups that v is responsible for. It returns nil if t is nil.
-//
-// Deprecated: Use SummarizeLag with findings.Checker.Lags, whose states agree with the groups' findings.
-func NewLagStatus(v *pipeline.View, t *lag.Tracker) *LagStatus {
-	if t == nil {
-		return nil
-	}
-	return SummarizeLag(t.Groups(v))
-}
-
 // SummarizeLag summarizes the lag of the given groups.
 func SummarizeLag(all iter.Seq[*lag.Group]) *LagStatus {
 	s := &LagStatus{States: make(map[string]int)}

@@ -62,7 +62,7 @@ func NewCompleteness(v *pipeline.View, now time.Time) Completeness {
 		c.Missing = append(c.Missing, Missing{Broker: v.NodeID,
 			Error: "its metadata may be outdated, and was last known to be current at " + since.UTC().Format(time.RFC3339)})
 	}
-	for _, p := range OffsetsPartitions(v) {
+	for _, p := range v.FollowedPartitions() {
 		if p.Answers {
 			c.OffsetsPartitions = append(c.OffsetsPartitions, p.Partition)
 		}

@@ -3,9 +3,7 @@ package api
 import (
 	"time"
 
-	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -54,22 +52,11 @@ type GroupsProblem struct {
 	Attempts int `json:"attempts"`
 }
 
-// OffsetsPartitions lists the partitions of __consumer_offsets that v's instance must follow, in ascending order.
-// Partitions that are not being read yet, and so are absent from the view, are listed as loading.
-func OffsetsPartitions(v *pipeline.View) []pipeline.Partition { return v.FollowedPartitions() }
-
-// LeaderOf returns the broker that leads a partition of __consumer_offsets, or kafka.NoNode.
-//
-// Deprecated: use groups.Coordinator.
-func LeaderOf(m *image.MetadataImage, partition int32) kafka.NodeID {
-	return groups.Coordinator(m, partition)
-}
-
 // NewOffsetsPartitions returns the status of the followed partitions of __consumer_offsets at the given time.
 func NewOffsetsPartitions(v *pipeline.View, now time.Time) []OffsetsPartition {
 	all := []OffsetsPartition{}
 	_, left := v.LoadProgress(now)
-	for _, p := range OffsetsPartitions(v) {
+	for _, p := range v.FollowedPartitions() {
 		o := OffsetsPartition{
 			Partition: p.Partition, Role: RoleFollows, Offset: Offset(p.Next - 1), EndOffset: Offset(p.End),
 			Leader: Node(p.Coordinator), Loading: p.Loading, Problem: newGroupsProblem(p.Problem),
@@ -120,7 +107,7 @@ type Loading struct {
 // NewLoading lists the partitions that v is responsible for and that are loading at the given time.
 func NewLoading(v *pipeline.View, now time.Time) (all []Loading) {
 	_, left := v.LoadProgress(now)
-	for _, p := range OffsetsPartitions(v) {
+	for _, p := range v.FollowedPartitions() {
 		if p.Loading && p.Answers {
 			all = append(all, Loading{
 				Broker: Node(v.NodeID), Partition: p.Partition, Percent: int(p.Percent()),

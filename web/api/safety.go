@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
 )
 
@@ -92,7 +91,7 @@ func (c *Copying) Broker(id kafka.NodeID) *CopyingBroker {
 	at := slices.IndexFunc(c.Brokers, func(b CopyingBroker) bool { return b.Broker == id })
 	if at < 0 {
 		c.Brokers = append(c.Brokers, CopyingBroker{Broker: id})
-		sorting.Func(c.Brokers, func(a, b CopyingBroker) int { return cmp.Compare(a.Broker, b.Broker) })
+		slices.SortFunc(c.Brokers, func(a, b CopyingBroker) int { return cmp.Compare(a.Broker, b.Broker) })
 		return c.Broker(id)
 	}
 	return &c.Brokers[at]

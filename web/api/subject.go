@@ -145,7 +145,7 @@ func (d *SubjectDiagnosis) SetAnswer(clock humanize.Clock) {
 		f := &related[0].Finding
 		a.describeSubjectFinding(f, clock)
 		if f.Answer == nil { // a list of groups has only the summary, which names the cause, and the full texts
-			a.Why, a.shortWhy, a.Next, a.Command = "", "", humanize.Escape(f.instruction()), humanize.Escape(f.Command)
+			a.Why, a.ShortWhy, a.Next, a.Command = "", "", humanize.Escape(f.instruction()), humanize.Escape(f.Command)
 		}
 		a.Also = append([]string{"This is reported under " + related[0].owner() + ". " + related[0].pointer()}, describeRelated(related[1:])...)
 	default:

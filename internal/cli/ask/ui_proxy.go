@@ -91,7 +91,7 @@ func addFindings(r *http.Response) error {
 	if err := json.Unmarshal(body, &status); err != nil {
 		return fmt.Errorf("decode the status: %w", err)
 	}
-	if found := status.ClusterFindings(); status.Findings == nil && found != nil {
+	if found := status.Findings; status.Findings == nil && found != nil {
 		var fields map[string]json.RawMessage
 		if err := json.Unmarshal(body, &fields); err != nil {
 			return err

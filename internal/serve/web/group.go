@@ -106,7 +106,7 @@ func groupPartition(v *pipeline.View, group string) pipeline.Partition {
 	if !ok {
 		return pipeline.Partition{Coordinator: kafka.NoNode, Answers: v.Scope == pipeline.All}
 	}
-	for _, p := range api.OffsetsPartitions(v) {
+	for _, p := range v.FollowedPartitions() {
 		if p.Partition == number {
 			return p
 		}

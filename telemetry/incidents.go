@@ -14,9 +14,10 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // These are the attribute keys of an incident's span.
@@ -82,8 +83,8 @@ func (e *Exporter) exportIncidents(ctx context.Context) {
 // incidentSpan returns the only span of an ended incident's trace. Its IDs derive from the cluster and the incident.
 func (c *converter) incidentSpan(clusterID string, i *incident.Incident) *span {
 	id, f := sha256.Sum256([]byte("incident\x00"+clusterID+"\x00"+i.ID)), &i.Peak
-	ended := api.NewIncident(i, time.Time{})
-	story, answer := ended.Story(), ended.Answer()
+	ended := convert.Incident(i, time.Time{})
+	story, answer := describe.Story(&ended), describe.IncidentAnswer(&ended)
 	s := &span{
 		name: "incident", context: spanContext(trace.TraceID(id[:16]), trace.SpanID(id[16:24])), resource: c.resource,
 		from: i.Start, to: max(i.Start, i.End), attributes: []attribute.KeyValue{semconv.MessagingSystemKafka},

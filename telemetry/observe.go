@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
@@ -75,7 +76,7 @@ func (m *Meter) observe(r *reading) {
 	v := m.o.View().Known()
 	fresh := v.Freshness(m.o.Now())
 	r.set("kraftside.cluster.info", 1, "cluster_id", m.o.ClusterID(), "node_id", nodeText(v.NodeID),
-		"scope", string(v.Scope), "metadata_version", api.MetadataVersion(v.Image))
+		"scope", string(v.Scope), "metadata_version", convert.MetadataVersion(v.Image))
 	r.setBool("kraftside.ready", m.o.Ready())
 	r.basedOn(fresh.Metadata()).health(v)
 	r.metadata(v, fresh.Metadata())
@@ -132,7 +133,7 @@ func (r *reading) health(v *pipeline.View) {
 		return
 	}
 	r.set("kraftside.brokers.down", float64(len(h.Down)))
-	r.set("kraftside.brokers.restart_blocked", float64(len(h.RestartsWith(api.QuorumOf(v)))))
+	r.set("kraftside.brokers.restart_blocked", float64(len(h.RestartsWith(convert.QuorumOf(v)))))
 	for lacks, n := range map[string]int{
 		"leader": h.Leaderless.Count, "min_isr": h.UnderMinISR.Count, "replica": h.UnderReplicated.Count,
 		"directory": h.OfflineDirectory.Count, "reassignment": h.Waiting.Count,
@@ -188,7 +189,7 @@ func (r *reading) metadata(v *pipeline.View, c pipeline.Currency) {
 	if lag := v.Metadata.Lag(); lag >= 0 {
 		r.basedOn(c).set("kraftside.metadata.lag.offsets", float64(lag))
 	}
-	if lag, ok := api.MetadataLag(v, r.meter.o.Now()); ok {
+	if lag, ok := convert.MetadataLag(v, r.meter.o.Now()); ok {
 		r.set("kraftside.metadata.lag", lag.Seconds())
 	}
 	if r.meter.o.BrokerApplied != nil {

@@ -14,11 +14,11 @@ import (
 	sdklog "go.opentelemetry.io/otel/sdk/log"
 	"go.opentelemetry.io/otel/sdk/resource"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/test/harness/webtest"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // TestTraces runs the files in testdata/traces, which show how rebalances are exported. The commands are:
@@ -59,7 +59,7 @@ func command(t *testing.T, c *webtest.Cluster, d *datadriven.TestData) string {
 		requireSound(t, spans)
 		require.Equal(t, spans, testConverter.spans(item))
 		if !item.Completion {
-			require.Equal(t, spans[0].context.TraceID().String(), *api.NewRebalance(c.View(), item.Rebalance).TraceID,
+			require.Equal(t, spans[0].context.TraceID().String(), *convert.Rebalance(c.View(), item.Rebalance).TraceID,
 				"the trace ID in the JSON response must match the exported trace")
 		}
 		return spansText(spans)

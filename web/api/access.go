@@ -18,17 +18,3 @@ type Access struct {
 	// commands in [Access.Missing]. Show them wherever those commands are shown.
 	Notes []string `json:"notes,omitempty"`
 }
-
-// SetAccess sets s.Access, and replaces the configured group source auto with the source that was chosen.
-func (s *Status) SetAccess(a *Access) {
-	s.Access = a
-	switch source := &s.Groups.Source; {
-	case *source == nil || **source != "auto":
-	case a == nil:
-		*source = nil
-	case a.Level == "polling":
-		*source = new("poll")
-	default:
-		*source = new("kafka")
-	}
-}

@@ -5,8 +5,9 @@
 // -rewrite. Every field therefore needs its own comment, which starts with the field's name and refers to other fields
 // with doc links.
 //
-// Values are built from a single pipeline.View and share no mutable state with it. A value that is unknown or does not
-// apply is null; -1 never stands for a missing offset or broker. Lists are never null. A 64-bit hash is a string,
+// The package imports only the standard library and package kafka, so a client that decodes responses needs nothing else.
+//
+// A value that is unknown or does not apply is null; -1 never stands for a missing offset or broker. Lists are never null. A 64-bit hash is a string,
 // because most JSON parsers lose precision on such numbers (invariant 10). Times are RFC 3339 in UTC, with
 // milliseconds.
 package api
@@ -73,9 +74,9 @@ func (t *Time) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// timeOf converts Unix milliseconds to a *Time. It returns nil if ms is zero or negative, which means that the time is
+// TimeOf converts Unix milliseconds to a *Time. It returns nil if ms is zero or negative, which means that the time is
 // unset.
-func timeOf(ms int64) *Time {
+func TimeOf(ms int64) *Time {
 	if ms <= 0 {
 		return nil
 	}
@@ -90,8 +91,8 @@ func Offset(o kafka.Offset) *kafka.Offset {
 	return new(kafka.LogOffset(o))
 }
 
-// orUnknown is the inverse of Offset.
-func orUnknown(o *kafka.Offset) kafka.Offset {
+// OrUnknown is the inverse of Offset.
+func OrUnknown(o *kafka.Offset) kafka.Offset {
 	if o == nil {
 		return kafka.UnknownOffset
 	}
@@ -115,16 +116,16 @@ func PathElement(name string) string {
 	return url.PathEscape(name)
 }
 
-// text returns a pointer to s, or nil if s is empty.
-func text(s string) *string {
+// OrNull returns a pointer to s, or nil if s is empty.
+func OrNull(s string) *string {
 	if s == "" {
 		return nil
 	}
 	return &s
 }
 
-// list returns l, or an empty slice if l is nil, so that it never encodes as null.
-func list[T any](l []T) []T {
+// OrEmpty returns l, or an empty slice if l is nil, so that it never encodes as null.
+func OrEmpty[T any](l []T) []T {
 	if l == nil {
 		return []T{}
 	}

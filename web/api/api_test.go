@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/topichash"
 )
 
 func TestHashIsADecimalString(t *testing.T) {
@@ -49,32 +48,8 @@ func TestTimeIsRFC3339(t *testing.T) {
 func TestWhatIsNotKnownIsNull(t *testing.T) {
 	require.Nil(t, Offset(kafka.UnknownOffset))
 	require.Nil(t, Node(kafka.NoNode))
-	require.Nil(t, timeOf(0))
-	require.Nil(t, text(""))
+	require.Nil(t, TimeOf(0))
+	require.Nil(t, OrNull(""))
 	require.Equal(t, kafka.Offset(0), *Offset(0))
 	require.Equal(t, kafka.NodeID(0), *Node(0), "0 is a valid broker ID")
-}
-
-// Every verdict except "match" and "none" counts as needing attention.
-func TestDisagreeing(t *testing.T) {
-	require.Equal(t, []topichash.Verdict{topichash.Pending, topichash.Stale, topichash.Unknown, topichash.Drift}, Disagreeing().Verdicts)
-}
-
-func TestCompletenessIsJoined(t *testing.T) {
-	c := Completeness{Missing: []Missing{{Broker: 5}}, OffsetsPartitions: []int32{0, 4}}
-	c.Add(Completeness{Missing: []Missing{{Broker: 2}}, Loading: []Loading{{Partition: 4}}, OffsetsPartitions: []int32{2, 4}})
-	require.Equal(t, Completeness{
-		Missing: []Missing{{Broker: 2}, {Broker: 5}}, Loading: []Loading{{Partition: 4}}, OffsetsPartitions: []int32{0, 2, 4},
-	}, c)
-	var empty Completeness
-	empty.Add(Completeness{})
-	b, err := json.Marshal(empty)
-	require.NoError(t, err)
-	require.JSONEq(t, `{"missing":[],"offsetsPartitions":[]}`, string(b))
-}
-
-func TestSubscriptionsAreJoined(t *testing.T) {
-	s := Subscriptions{"orders": {"b", "d"}, "own": {"x"}}
-	s.Add(Subscriptions{"orders": {"a", "d"}, "other": {"y"}})
-	require.Equal(t, Subscriptions{"orders": {"a", "b", "d"}, "own": {"x"}, "other": {"y"}}, s)
 }

@@ -1,12 +1,6 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/kafka"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // BrokerList is the response of /v1/brokers: the registered brokers, sorted by ID.
 type BrokerList struct {
@@ -59,77 +53,4 @@ type Disk struct {
 	Fault string `json:"fault,omitempty"`
 	// FullAt is when the file system is forecast to run out of space or inodes. It is present only if that is soon enough for a finding.
 	FullAt *Time `json:"fullAt,omitempty"`
-}
-
-// NewBrokerList lists the brokers registered in m.
-func NewBrokerList(m *image.MetadataImage) BrokerList {
-	l := BrokerList{Brokers: []Broker{}}
-	for b := range m.Cluster().Brokers() {
-		rack, _ := m.Cluster().Rack(b.ID)
-		l.Brokers = append(l.Brokers, Broker{Broker: b.ID, Rack: text(rack), Fenced: b.Fenced})
-	}
-	return l
-}
-
-// AddDetail sets each broker's detail, in a single scan of all partitions. now is in Unix milliseconds.
-func (l BrokerList) AddDetail(m *image.MetadataImage, witnesses readings.Snapshot, now int64) {
-	details := make(map[kafka.NodeID]*BrokerDetail, len(l.Brokers))
-	for i := range l.Brokers {
-		b := &l.Brokers[i]
-		b.Detail = &BrokerDetail{Hosts: list(AdvertisedHosts(m, b.Broker)), Disks: []Disk{}}
-		b.Detail.setDisks(readings.DisksOf(witnesses[b.Broker], now))
-		details[b.Broker] = b.Detail
-	}
-	for t := range m.Topics().All() {
-		for _, p := range t.Partitions() {
-			for _, id := range p.Replicas {
-				if d := details[id]; d != nil {
-					d.countReplica(id, p)
-				}
-			}
-		}
-	}
-}
-
-func (d *BrokerDetail) countReplica(id kafka.NodeID, p *image.Partition) {
-	d.Replicas++
-	if !slices.Contains(p.Isr, id) {
-		d.OutOfSync++
-	}
-	if p.Leader == id {
-		d.Leaders++
-	}
-	if p.Replicas[0] == id {
-		d.PreferredLeaders++
-	}
-}
-
-func (d *BrokerDetail) setDisks(disks *readings.Disks) {
-	if disks == nil {
-		return
-	}
-	d.DisksReadAt = timeOf(disks.At)
-	for _, dir := range disks.Dirs {
-		disk := Disk{Dir: dir.Dir, TotalBytes: dir.Total, AvailableBytes: dir.Available, Fault: dir.Fault}
-		if dir.Filling != nil {
-			disk.FullAt = timeOf(dir.Filling.FullAt)
-		}
-		d.Disks = append(d.Disks, disk)
-	}
-}
-
-// AdvertisedHosts returns the distinct host names of a broker's or a controller's listeners.
-func AdvertisedHosts(m *image.MetadataImage, id kafka.NodeID) (hosts []string) {
-	var endPoints []image.EndPoint
-	if b, exists := m.Cluster().Broker(id); exists {
-		endPoints = b.EndPoints
-	} else if c, exists := m.Cluster().Controller(id); exists {
-		endPoints = c.EndPoints
-	}
-	for _, e := range endPoints {
-		if !slices.Contains(hosts, e.Host) {
-			hosts = append(hosts, e.Host)
-		}
-	}
-	return hosts
 }

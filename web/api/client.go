@@ -1,14 +1,5 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/protocol/clients"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/rebalance"
-)
-
 // Framework is the framework that runs a group's members.
 type Framework struct {
 	// Name is "Kafka Connect worker", "Kafka Connect sink", "Kafka Streams", "Spring Kafka" or "Quix Streams". Later releases
@@ -16,24 +7,4 @@ type Framework struct {
 	Name string `json:"name"`
 	// Confidence is "certain" if the group's protocol identifies the framework, and "likely" if only names do.
 	Confidence string `json:"confidence"`
-}
-
-// describeClients fills in the fields of out that concern the client library and the migration to KIP-848.
-func describeClients(out *Group, v *pipeline.View, g *pipeline.Group) {
-	c := g.Clients(g.Members...)
-	// A ghost member has no record that says which protocol it uses.
-	if libraries := c.Identify(); libraries != clients.Unknown && !slices.ContainsFunc(g.Members, (*groups.Member).Ghost) {
-		out.ClientLibraries, out.ClientLibraryUnconfirmed = libraries.Names(), !libraries.IsConfirmed()
-		if name := libraries.FrameworkName(); name != "" {
-			out.Framework = &Framework{Name: name, Confidence: string(rebalance.Likely)}
-			if c.ProvesFramework() {
-				out.Framework.Confidence = string(rebalance.Certain)
-			}
-		}
-	}
-	if c.ProtocolType == "consumer" && !g.IsClassicStreams() {
-		configs := v.Configs()
-		policy, _ := configs.Broker(g.Coordinator, "group.consumer.migration.policy")
-		out.MigrationBlockers = c.MigrationBlockers(policy)
-	}
 }

@@ -1,13 +1,5 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/internal/facts/clientfacts"
-	"github.com/kraftside/kraftside/internal/protocol/clients"
-	"github.com/kraftside/kraftside/pipeline"
-)
-
 // GroupEvidence is what a request about one group can add to what the instances know. It is not retained.
 type GroupEvidence struct {
 	// Events is as in [BrokerLog].
@@ -16,16 +8,6 @@ type GroupEvidence struct {
 	Client *ClientFacts `json:"client,omitempty"`
 	// Pods holds what Kubernetes says about the consumers. Older instances ignore it.
 	Pods *PodFacts `json:"pods,omitempty"`
-}
-
-// AddTo returns a copy of v that also has the evidence about a group.
-func (e *GroupEvidence) AddTo(v *pipeline.View, group string) *pipeline.View {
-	if e.Events != nil || e.Client == nil && e.Pods == nil {
-		v = (&BrokerLog{Events: e.Events}).AddTo(v, group)
-	}
-	with := *v
-	with.ClientFacts, with.PodFacts = e.Client.about(group), e.Pods.about(group)
-	return &with
 }
 
 // ClientFacts holds what a consumer application's logs and thread dumps say, without any of their text.
@@ -77,36 +59,4 @@ type ClientEvent struct {
 	Offset int64 `json:"offset"`
 	// Members lists the IDs of the current members that the process may be. It is absent if that is not known.
 	Members []string `json:"members,omitempty"`
-}
-
-// NewClientFacts converts facts to their API form.
-func NewClientFacts(f *clientfacts.Facts) *ClientFacts {
-	c := &ClientFacts{Events: []ClientEvent{}, HasLog: f.HasLog, Library: f.Library.Name(), PollRecords: f.PollRecords, PollIntervalMs: f.PollIntervalMs}
-	for _, e := range f.Events {
-		c.Events = append(c.Events, ClientEvent{
-			Kind: string(e.Kind), Code: e.Code, Count: e.Count, Since: Time(e.Since), Last: Time(e.Last), Repeats: e.Repeats, IsFinal: e.IsFinal,
-			IsCrash: e.IsCrash, IsAnonymous: e.IsAnonymous, Topic: e.Topic, Partition: e.Partition, Offset: e.Offset, Members: e.Members,
-			Dependency: string(e.Dependency), IsDeadlocked: e.IsDeadlocked, SparesProcess: e.SparesProcess,
-		})
-	}
-	return c
-}
-
-// about reverses NewClientFacts. c may be nil.
-func (c *ClientFacts) about(group string) *clientfacts.Facts {
-	if c == nil {
-		return nil
-	}
-	f := &clientfacts.Facts{Group: group, HasLog: c.HasLog, PollRecords: c.PollRecords, PollIntervalMs: c.PollIntervalMs}
-	if i := slices.Index(clients.Unknown.Names(), c.Library); i >= 0 {
-		f.Library = 1 << i
-	}
-	for _, e := range c.Events[:min(len(c.Events), clientfacts.MaxEvents)] {
-		f.Events = append(f.Events, clientfacts.Event{
-			Kind: clientfacts.Kind(e.Kind), Code: e.Code, Count: e.Count, Since: int64(e.Since), Last: int64(e.Last), Repeats: e.Repeats,
-			IsFinal: e.IsFinal, IsCrash: e.IsCrash, IsAnonymous: e.IsAnonymous, Topic: e.Topic, Partition: e.Partition, Offset: e.Offset,
-			Members: e.Members, Dependency: clientfacts.Dependency(e.Dependency), IsDeadlocked: e.IsDeadlocked, SparesProcess: e.SparesProcess,
-		})
-	}
-	return f
 }

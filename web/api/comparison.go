@@ -1,7 +1,5 @@
 package api
 
-import "github.com/kraftside/kraftside/internal/diagnose/rootcause"
-
 // Comparison holds the facts about a stall or a crash loop that are true whatever its cause. A sentence is absent if its fact is
 // unknown, and its wording may change.
 type Comparison struct {
@@ -37,18 +35,4 @@ type Attempt struct {
 	// AdvancedElsewhere says whether the member committed a new offset in another partition during the stall: "yes", "no"
 	// or "unknown".
 	AdvancedElsewhere string `json:"advancedElsewhere"`
-}
-
-func newComparison(c *rootcause.Comparison) *Comparison {
-	if c == nil {
-		return nil
-	}
-	out := &Comparison{Scope: c.Scope, Change: c.Change, Outcome: c.Outcome, OmittedAttempts: c.Omitted}
-	for _, a := range c.Attempts {
-		out.Attempts = append(out.Attempts, Attempt{
-			MemberID: a.MemberID, InstanceID: a.InstanceID, ClientID: a.ClientID, Host: a.Host,
-			From: timeOf(a.From), Until: timeOf(a.Until), Incumbent: a.IsIncumbent, AdvancedElsewhere: string(a.Elsewhere),
-		})
-	}
-	return out
 }

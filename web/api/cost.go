@@ -1,14 +1,5 @@
 package api
 
-import (
-	"cmp"
-	"slices"
-
-	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/rebalance"
-)
-
 // Unread sums the periods during which partitions were not consumed, or tasks were not run.
 type Unread struct {
 	// Partitions is the number of distinct partitions that were paused.
@@ -21,12 +12,6 @@ type Unread struct {
 	AtMostMs int64 `json:"atMostMs"`
 	// TotalMs is the sum of the pauses of all partitions.
 	TotalMs int64 `json:"totalMs"`
-}
-
-func newUnread(c rebalance.Cost, of *rebalance.Rebalance) Unread {
-	return Unread{
-		Partitions: c.Partitions, Tasks: of.OfTasks(), LongestMs: c.Longest, AtMostMs: c.AtMost, TotalMs: c.Total,
-	}
 }
 
 // Cost summarizes the consumption pauses that ended during a rebalance, or during an Episode of related rebalances, and
@@ -83,99 +68,4 @@ type Pause struct {
 	// Until is the end of the pause. It is null if the pause did not end in this rebalance, in which case the next
 	// rebalance lists it again, unless the partitions have been without a subscriber for more than 2 minutes.
 	Until *Time `json:"until"`
-}
-
-func (n names) pauses(r *rebalance.Rebalance) (list []Pause) {
-	for _, p := range append(rebalance.PausesOf(r), r.Unended()...) {
-		list = append(list, Pause{
-			Partitions: n.assignment(p.Partitions), Reason: string(p.Reason), MemberID: text(p.Member),
-			From: Time(p.From), Earliest: Time(p.Earliest), Until: timeOf(p.Until),
-		})
-	}
-	return list
-}
-
-// newCost returns the combined cost of rebalances, which must be ordered oldest first, or nil if it is unknown.
-func newCost(list ...*rebalance.Rebalance) *Cost {
-	if slices.ContainsFunc(list, func(r *rebalance.Rebalance) bool { return !r.PausesKnown || r.Type != list[0].Type }) {
-		return nil
-	}
-	pauses := rebalance.PausesOf(list...)
-	sum := rebalance.CostOf(pauses)
-	c := &Cost{Unread: newUnread(sum, list[0]), Assigned: sum.Partitions, Recovery: newRecovery(list, sum.Until)}
-	for _, r := range list {
-		c.Assigned = max(c.Assigned, assigned(r))
-	}
-	var longest int64
-	for _, p := range pauses {
-		if p.Until-p.From > longest {
-			longest, c.BeganEarlier = p.Until-p.From, p.Epoch < list[0].Epoch && p.Member != ""
-		}
-	}
-	return c
-}
-
-// addOffsetEvents adds the rewinds and skips that followed rebalance r. It does nothing if c is nil.
-func (c *Cost) addOffsetEvents(v *pipeline.View, r *rebalance.Rebalance) {
-	for _, e := range v.OffsetEvents(r.ID.Partition)[r.Group] {
-		switch charged := chargedRebalance(v.Rebalances(r.Group), &e); {
-		case c == nil || charged == nil || charged.ID != r.ID:
-		case e.Kind == groups.OffsetsRewound:
-			c.RereadMessages += e.Reread()
-		default:
-			c.SkippedMessages += e.Distance
-		}
-	}
-}
-
-func assigned(r *rebalance.Rebalance) (n int) {
-	for i := range r.Members {
-		for _, t := range r.Members[i].After {
-			n += len(t.Partitions)
-		}
-	}
-	return n
-}
-
-// newRecovery sums the recoveries in list. The state comes from the last rebalance that has not caught up, if any.
-func newRecovery(list []*rebalance.Rebalance, resumed int64) *Recovery {
-	sum := rebalance.Recovery{State: rebalance.CaughtUp, At: resumed}
-	for _, r := range list {
-		if one := r.Recovery; one != nil {
-			sum.Messages, sum.At = sum.Messages+one.Messages, max(sum.At, one.At)
-			sum.MinMessages += one.MinMessages
-			if one.State != rebalance.CaughtUp {
-				sum.State = one.State
-			}
-		}
-	}
-	if sum.Messages == 0 {
-		return nil
-	}
-	out := &Recovery{State: string(sum.State), Messages: sum.Messages, MinMessages: sum.MinMessages}
-	if sum.State != rebalance.CatchingUp {
-		out.At, out.AfterMs = timeOf(sum.At), duration(resumed, sum.At)
-	}
-	return out
-}
-
-// compare orders two instances' reports of the same cost. It returns a positive number if c is more informative than o.
-// Either may be nil.
-func (c *Cost) compare(o *Cost) int {
-	if c == nil || o == nil {
-		return c.detail() - o.detail()
-	}
-	return cmp.Or(c.detail()-o.detail(), cmp.Compare(c.RereadMessages+c.SkippedMessages, o.RereadMessages+o.SkippedMessages))
-}
-
-// detail scores how much a report knows about consumer lag, which only one instance may have tracked.
-func (c *Cost) detail() int {
-	switch {
-	case c == nil:
-		return 0
-	case c.Recovery == nil:
-		return 1
-	}
-	states := []rebalance.RecoveryState{rebalance.Unwatched, rebalance.CatchingUp, rebalance.CaughtUp}
-	return 2 + slices.Index(states, rebalance.RecoveryState(c.Recovery.State))
 }

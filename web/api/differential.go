@@ -1,7 +1,5 @@
 package api
 
-import "github.com/kraftside/kraftside/internal/diagnose/rootcause"
-
 // Differential is the result of testing the candidate causes of a finding against the evidence.
 type Differential struct {
 	// Symptom is "stalled", "slow", "cannotJoin", "rebalancing", "repeating" or "skipping".
@@ -33,33 +31,6 @@ type Candidate struct {
 	Evidence string `json:"evidence"`
 	// Confirm is the quickest way to confirm a cause that is not ruled out. Its wording may change.
 	Confirm string `json:"confirm,omitempty"`
-}
-
-func newDifferential(r *rootcause.Result) *Differential {
-	if r == nil {
-		return nil
-	}
-	d := &Differential{Symptom: string(r.Symptom)}
-	if leading := r.Leading(); leading != nil {
-		d.Cause, d.SharedID, d.Proven = &leading.Cause, leading.SharedID, leading.IsProven
-	}
-	for _, c := range r.Candidates {
-		if c.IsSuspect {
-			d.Suspects = append(d.Suspects, c.Cause)
-		}
-		d.Candidates = append(d.Candidates, Candidate{
-			Cause: c.Cause, Title: c.Title, Verdict: string(c.Verdict), Evidence: c.Evidence, Confirm: c.Confirm,
-		})
-	}
-	return d
-}
-
-// omitCandidates shortens a finding for a list of groups.
-func (f *Finding) omitCandidates() {
-	f.Answer, f.Parts, f.Comparison = nil, nil, nil
-	if f.Differential != nil {
-		f.Differential.Candidates = nil
-	}
 }
 
 // SharedCause returns [Differential.SharedID], or "" if the finding has no differential.

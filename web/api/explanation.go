@@ -1,7 +1,5 @@
 package api
 
-import "github.com/kraftside/kraftside/pipeline"
-
 // Explanation is the response of /v1/explanation: one rebalance and its group, with the text that the CLI prints.
 type Explanation struct {
 	// Answer is what explain shows by default. It is absent if the request selects a rebalance. Older instances omit it.
@@ -45,12 +43,4 @@ type Words struct {
 	Lag []string `json:"lag"`
 	// Remarks holds the lines about the findings, and about rebalances that are missing from the end of the history.
 	Remarks []string `json:"remarks"`
-}
-
-// NameFormerTopics fills in FormerTopics from the rebalance, and from the metadata changes that v retains.
-func (e *Explanation) NameFormerTopics(v *pipeline.View) {
-	if e.Rebalance != nil {
-		e.Rebalance.nameFormerTopics(v) // a peer of an earlier release has not
-		e.FormerTopics = e.Rebalance.FormerTopics
-	}
 }

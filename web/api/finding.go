@@ -1,9 +1,5 @@
 package api
 
-import (
-	"github.com/kraftside/kraftside/internal/diagnose"
-)
-
 // Diagnosis is the result of checking a group or another subject, which is healthy only if Unchecked is empty, Idle is false, every
 // finding has the severity "info", and nothing is related or settling.
 type Diagnosis struct {
@@ -107,65 +103,6 @@ type MessageCount struct {
 	Value int64 `json:"value"`
 	// Bound is "exact", or "atLeast" if the true number may be higher.
 	Bound string `json:"bound"`
-}
-
-func newMessageCount(f *diagnose.Finding) *MessageCount {
-	switch {
-	case f.Messages.Least() == 0:
-		return nil
-	case !f.Messages.IsExact():
-		return &MessageCount{f.Messages.Least(), "atLeast"}
-	}
-	return &MessageCount{f.Messages.Least(), "exact"}
-}
-
-// NewDiagnosis converts a report to its API form.
-func NewDiagnosis(r diagnose.Report) *Diagnosis {
-	d := &Diagnosis{Findings: make([]Finding, len(r.Findings)), Unchecked: []string{}, Idle: r.Idle}
-	d.SilentTopics = (*SilentTopics)(r.SilentTopics)
-	for _, u := range r.Unchecked {
-		d.Unchecked = append(d.Unchecked, u.String())
-		d.UncheckedConditions = append(d.UncheckedConditions, UncheckedCondition(u))
-	}
-	for i := range r.Findings {
-		d.Findings[i] = newFinding(&r.Findings[i])
-		d.Findings[i].Exception = r.Findings[i].Exception
-	}
-	for i := range r.Related[:min(len(r.Related), maxRelated)] {
-		d.Related = append(d.Related, RelatedFinding{Finding: newFinding(&r.Related[i])})
-	}
-	return d
-}
-
-// NewBriefDiagnosis is like NewDiagnosis, but omits the candidate causes, for a list of groups.
-func NewBriefDiagnosis(r diagnose.Report) *Diagnosis {
-	d := NewDiagnosis(r)
-	for i := range d.Findings {
-		d.Findings[i].omitCandidates()
-		d.Findings[i].Exception = ""
-	}
-	for i := range d.Related {
-		d.Related[i].omitCandidates()
-		d.Related[i].AffectedGroups = nil
-	}
-	return d
-}
-
-func newFinding(f *diagnose.Finding) Finding {
-	out := Finding{
-		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
-		Members: f.Members, Since: timeOf(f.Since), SinceIsBound: f.SinceIsBound, Messages: newMessageCount(f),
-		Background: f.Background, Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, ManualURL: f.Kind.ManualURL(),
-		Differential: newDifferential(f.Differential), Place: string(f.Place), PlaceEvidence: f.PlaceEvidence,
-		Notification: ignoredByRule(f), Command: f.Command, Answer: newFindingAnswer(f.Answer), Outlook: f.Outlook(),
-		Subject: newSubject(f.Subject), ExplainedBy: newFindingID(f.ExplainedBy), AffectedGroups: newAffectedGroups(f),
-		ClientEvent: f.ClientEvent, Pods: NewPodReference(f.Pods), Parts: newAnswerParts(f.Parts),
-		Comparison: newComparison(f.Comparison),
-	}
-	if f.Command != "" {
-		out.Instruction = f.Instruction
-	}
-	return out
 }
 
 // Problem returns the most severe finding, or nil if there is none above the severity "info". d may be nil.

@@ -1,11 +1,6 @@
 package api
 
-import (
-	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/topichash"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Group describes a group, its members, and the verdict on its metadata hash.
 type Group struct {
@@ -171,7 +166,7 @@ type MetadataHash struct {
 	//   - unknown: the verdict cannot be determined; see [MetadataHash.Reason].
 	//   - none: there is no hash, as for classic groups and Kafka 4.0.
 	//   - drift: no metadata image explains the stored hash.
-	Verdict topichash.Verdict `json:"verdict"`
+	Verdict string `json:"verdict"`
 	// Reason is set only if the verdict is unknown. It is olderThanHistory, behindCoordinator, notStoredYet, noMembers,
 	// noMetadata, notPolled, tooManyMixes or, for a polled group, notReported.
 	Reason *string `json:"reason"`
@@ -194,8 +189,8 @@ type ReadAt struct {
 // After reports whether r has fresher metadata than o or, on a tie, a later offset in __consumer_offsets. Of two
 // instances that report the same group, the one with the fresher metadata has the higher leader epoch.
 func (r ReadAt) After(o ReadAt) bool {
-	a, b := orUnknown(r.MetadataOffset), orUnknown(o.MetadataOffset)
-	return a > b || a == b && orUnknown(r.Offset) > orUnknown(o.Offset)
+	a, b := OrUnknown(r.MetadataOffset), OrUnknown(o.MetadataOffset)
+	return a > b || a == b && OrUnknown(r.Offset) > OrUnknown(o.Offset)
 }
 
 // Anomalies counts the group's records that Kafka would not replay.
@@ -218,74 +213,4 @@ type Anomaly struct {
 	Record *string `json:"record"`
 	// Reason explains why Kafka would not replay the record.
 	Reason string `json:"reason"`
-}
-
-func readAt(v *pipeline.View, g *pipeline.Group) ReadAt {
-	partition, _ := v.Partition(g.Partition)
-	return ReadAt{MetadataOffset: Offset(v.Image.Provenance().Offset), Offset: Offset(partition.Next - 1)}
-}
-
-// NewGroup describes g as of v.
-func NewGroup(v *pipeline.View, g *pipeline.Group) *Group {
-	partition, _ := v.Partition(g.Partition)
-	out := &Group{
-		Group:            g.ID,
-		Type:             g.Type.String(),
-		State:            string(g.CurrentState()),
-		Epoch:            g.Epoch,
-		AssignmentEpoch:  g.AssignmentEpoch,
-		Coordinator:      Node(g.Coordinator),
-		OffsetsPartition: g.Partition,
-		Assignor:         text(g.Assignor),
-		Members:          make([]Member, len(g.Members)),
-		SubscribedTopics: list(g.SubscribedTopics),
-		MetadataHash:     metadataHash(v, g),
-		OutdatedTopics:   g.Answer.Outdated,
-		ReadAt:           readAt(v, g),
-		Anomalies:        anomalies(g.Group),
-	}
-	n := names{topics: v.Image.Topics()}
-	for i, m := range g.Members {
-		out.Members[i] = n.member(g.Group, m)
-	}
-	for _, r := range g.Regexes {
-		out.Regexes = append(out.Regexes, Regex{
-			Expression: r.Expression, Topics: list(r.Topics),
-			MetadataOffset: Offset(kafka.Offset(r.Version)), Timestamp: timeOf(r.Timestamp),
-		})
-	}
-	describeClients(out, v, g)
-	n.ofType(out, g, partition.ClockBehind)
-	out.markPolled(v, g)
-	return out
-}
-
-func metadataHash(v *pipeline.View, g *pipeline.Group) MetadataHash {
-	h := MetadataHash{
-		Scheme:  topichash.Kafka.String(),
-		Verdict: g.Answer.Verdict,
-		Reason:  text(g.Answer.Reason),
-		Since:   timeOf(g.Answer.Since),
-	}
-	if g.Hash != nil && !g.Polled {
-		h.Stored, h.StoredAtEpoch = new(Hash(g.Hash.Value)), new(g.Hash.Epoch)
-	}
-	if g.Answer.Verdict != topichash.None && v.MetadataKnown() && g.MembersProblem() == "" {
-		h.Computed, h.ComputedAtOffset = new(Hash(g.Answer.Computed)), Offset(v.Image.Provenance().Offset)
-	}
-	return h
-}
-
-func anomalies(g *groups.Group) *Anomalies {
-	if g.LastAnomaly == nil {
-		return nil
-	}
-	last := g.LastAnomaly
-	a := &Anomalies{Count: g.Anomalies, Last: Anomaly{
-		Kind: last.Kind.String(), Offset: Offset(last.Offset), Timestamp: timeOf(last.Timestamp), Reason: last.Reason,
-	}}
-	if last.Type != groups.NoType {
-		a.Last.Record = text(last.Type.RecordName())
-	}
-	return a
 }

@@ -1,14 +1,5 @@
 package api
 
-import (
-	"net"
-	"strconv"
-	"time"
-
-	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/pipeline"
-)
-
 // Classic holds the fields specific to classic groups. For a group that exists only because offsets were committed, it
 // is absent or has an empty protocol type.
 type Classic struct {
@@ -38,17 +29,6 @@ type ClassicClient struct {
 	StreamsVersion int32 `json:"streamsVersion,omitempty"`
 }
 
-func classicClient(m *groups.ClassicMember) *ClassicClient {
-	switch {
-	case m == nil:
-	case m.Connect != nil:
-		return &ClassicClient{Connectors: m.Connect.Connectors}
-	case m.Streams != nil:
-		return &ClassicClient{StandbyTasks: taskIDs(m.Streams.Standby), StreamsVersion: m.Streams.Version}
-	}
-	return nil
-}
-
 // Takeovers counts how often a static member was replaced by another consumer. Consecutive takeovers are at most 5
 // minutes apart.
 type Takeovers struct {
@@ -62,9 +42,6 @@ type Takeovers struct {
 	// Last is the time of the most recent takeover.
 	Last Time `json:"last"`
 }
-
-// Many reports whether there were more takeovers than a restart would explain.
-func (t *Takeovers) Many() bool { return t.Count >= groups.ManyTakeovers }
 
 // Share lists the partitions of a share group for which share state exists.
 type Share struct {
@@ -123,76 +100,4 @@ type Tasks struct {
 	Standby Assignment `json:"standby"`
 	// Warmup holds the warm-up tasks.
 	Warmup Assignment `json:"warmup"`
-}
-
-// ofType fills in the fields that are specific to the group's type.
-func (n names) ofType(out *Group, g *pipeline.Group, clockBehind time.Duration) {
-	if c := g.Classic; c != nil {
-		at := c.StateTimestamp
-		if at > 0 { // not a record timestamp, so it has not been corrected for clock skew yet
-			at += clockBehind.Milliseconds()
-		}
-		out.Classic = &Classic{ProtocolType: c.ProtocolType, Protocol: text(c.Protocol), Leader: text(c.Leader),
-			GenerationAt: timeOf(at), Rebalancing: rebalancing(g)}
-	}
-	for _, t := range g.Takeovers {
-		out.Takeovers = append(out.Takeovers, Takeovers{t.InstanceID, t.Count, Time(t.First), Time(t.Last)})
-	}
-	if s := g.Share; s != nil {
-		out.Share = &Share{
-			Initializing: n.assignment(s.Initializing), Initialized: n.assignment(s.Initialized), Deleting: []string{},
-		}
-		for i := range s.Deleting {
-			out.Share.Deleting = append(out.Share.Deleting, s.Deleting[i].Topic)
-		}
-	}
-	if s := g.Streams; s != nil {
-		out.Streams = streams(s)
-	}
-}
-
-func streams(s *groups.StreamsGroup) *Streams {
-	out := &Streams{Subtopologies: []Subtopology{}}
-	if s.ValidatedTopologyEpoch >= 0 {
-		out.ValidatedTopologyEpoch = new(s.ValidatedTopologyEpoch)
-	}
-	if s.Topology == nil {
-		return out
-	}
-	out.TopologyEpoch = new(s.Topology.Epoch)
-	for i := range s.Topology.Subtopologies {
-		sub := &s.Topology.Subtopologies[i]
-		out.Subtopologies = append(out.Subtopologies, Subtopology{
-			ID: sub.ID, SourceTopics: list(sub.Sources),
-			RepartitionSourceTopics: list(groups.TopicNames(sub.RepartitionSources)),
-			ChangelogTopics:         list(groups.TopicNames(sub.Changelogs)),
-		})
-	}
-	return out
-}
-
-func streamsMember(m *groups.StreamsMember) *StreamsMember {
-	if m == nil {
-		return nil
-	}
-	out := &StreamsMember{
-		ProcessID: m.ProcessID, TopologyEpoch: m.TopologyEpoch,
-		Assigned: tasks(&m.Assigned), PendingRevocation: tasks(&m.PendingRevocation), Target: tasks(&m.Target),
-	}
-	if e := m.Endpoint; e != nil {
-		out.UserEndpoint = text(net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
-	}
-	return out
-}
-
-func tasks(t *groups.Tasks) Tasks {
-	return Tasks{Active: taskIDs(t.Active), Standby: taskIDs(t.Standby), Warmup: taskIDs(t.Warmup)}
-}
-
-func taskIDs(ids []groups.TaskIDs) Assignment {
-	a := make(Assignment, len(ids))
-	for i := range ids {
-		a[ids[i].Subtopology] = append(a[ids[i].Subtopology], ids[i].Partitions...)
-	}
-	return a
 }

@@ -1,17 +1,6 @@
 package api
 
-import (
-	"maps"
-	"slices"
-	"strconv"
-
-	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/facts/health"
-	"github.com/kraftside/kraftside/internal/text/wording"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Health lists the cluster's problems. In a healthy cluster, the lists and counts of problems are empty.
 type Health struct {
@@ -110,72 +99,4 @@ type VersionRange struct {
 	Supported *string `json:"supported"`
 	// HeldBackBy lists the nodes that support no higher version, in the form "broker 1" or "controller 3000".
 	HeldBackBy []string `json:"heldBackBy"`
-}
-
-// NewHealth converts h to its API form, adding the time at which each broker went down if that time is known in v.
-func NewHealth(v *pipeline.View, h *health.Health) *Health {
-	out := &Health{
-		BrokersDown: []BrokerDown{}, CannotRestart: []CannotRestart{},
-		Leaderless: countOf(&h.Leaderless), UnderReplicated: countOf(&h.UnderReplicated),
-		UnderMinISR:      countOf(&h.UnderMinISR),
-		OfflineDirectory: countOf(&h.OfflineDirectory), ReassignmentWaits: countOf(&h.Waiting),
-		MetadataVersion: VersionRange{
-			Finalized: text(image.MetadataVersionText(h.Upgrade.Level)),
-			Supported: text(image.MetadataVersionText(h.Upgrade.Supported)), HeldBackBy: []string{},
-		},
-	}
-	if h.OffsetsUnderMinISR.Count > 0 {
-		out.OffsetsUnderMinISR = new(countOf(&h.OffsetsUnderMinISR))
-	}
-	state := diagnose.NewClusterState(v, h)
-	for _, id := range slices.Sorted(maps.Keys(state.ClocksBehind)) {
-		out.ClocksOff = append(out.ClocksOff, ClockOff{id, state.ClocksBehind[id]})
-	}
-	if h.AssumedMinISR {
-		out.Assumed = assumedMinISR(v)
-	}
-	if v.Image.Provenance().Polled() {
-		out.Partial = wording.PartitionCountsPartial(v.Metadata.TopicsHidden)
-	}
-	for _, id := range h.Down {
-		out.BrokersDown = append(out.BrokersDown, BrokerDown{id, timeOf(state.Stops[id].Earliest)})
-	}
-	out.Quorum = newQuorum(state.Quorum)
-	for _, r := range h.RestartsWith(state.Quorum) {
-		out.CannotRestart = append(out.CannotRestart,
-			CannotRestart{r.Broker, countOf(&r.Leaderless), countOf(&r.BelowMinISR), r.LosesQuorum})
-	}
-	for _, n := range h.Upgrade.HeldBackBy {
-		kind := "broker "
-		if n.Controller {
-			kind = "controller "
-		}
-		out.MetadataVersion.HeldBackBy = append(out.MetadataVersion.HeldBackBy, kind+strconv.Itoa(int(n.ID)))
-	}
-	return out
-}
-
-// assumedMinISR returns the message that Kafka's default min.insync.replicas is assumed, with the reason that no broker
-// reported the actual value.
-func assumedMinISR(v *pipeline.View) string {
-	if v.Image.Provenance().Polled() {
-		return "assuming min.insync.replicas of 1 for topics whose settings are not known; " +
-			"kraftside needs DESCRIBE_CONFIGS on the topics"
-	}
-	why := "no broker's configuration has been fetched"
-	if v.Untold != nil {
-		why = v.Untold.Error()
-	}
-	return "assuming Kafka's default min.insync.replicas of 1 for topics that do not set it: " + why
-}
-
-func countOf(p *health.Partitions) PartitionCount {
-	c := PartitionCount{Count: p.Count, First: []NamedPartition{}}
-	for _, f := range p.First {
-		c.First = append(c.First, NamedPartition{
-			Topic: f.Topic, Partition: f.Number, MendedBy: f.Mends, NeededAfterCrash: f.AfterCrash,
-			Recovery: wording.PartitionRecovery(f.Topic, f.Number, f.Mends, f.AfterCrash),
-		})
-	}
-	return c
 }

@@ -3,13 +3,6 @@ package api
 import (
 	"cmp"
 	"slices"
-	"time"
-
-	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/incident"
-	"github.com/kraftside/kraftside/internal/platform/sorting"
-	"github.com/kraftside/kraftside/internal/text/shortanswer"
 )
 
 // IncidentList is the response of /v1/incidents.
@@ -114,47 +107,6 @@ type IncidentImpact struct {
 	Groups int `json:"groups,omitempty"`
 }
 
-// ongoingWithin is how recently an open incident must have been seen to count as ongoing. It spans a coordinator move or
-// an instance restart, during which no instance diagnoses the group.
-const ongoingWithin = 2 * time.Minute
-
-// NewIncident converts an incident to its API form as of now.
-func NewIncident(i *incident.Incident, now time.Time) Incident {
-	out := Incident{
-		ID: i.ID, Group: i.Group, Problem: i.Problem, OtherProblems: i.Others, Start: Time(i.Start), StartIsBound: i.StartIsBound,
-		End: timeOf(i.End), EndIsBound: i.EndIsBound, Outcome: text(string(i.Outcome)), LastSeen: Time(i.SeenAt),
-		Ongoing: i.IsOpen() && now.Sub(time.UnixMilli(i.SeenAt)) <= ongoingWithin, Severity: i.Peak.Severity,
-		Finding: Finding{
-			Kind: i.Peak.Kind, Severity: i.Peak.Severity, Confidence: i.Peak.Confidence, Summary: i.Peak.Summary,
-			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, Place: i.Peak.Place, ManualURL: diagnose.Kind(i.Peak.Kind).ManualURL(),
-			Answer: newFindingAnswer(i.Peak.Answer), Parts: newAnswerParts(i.Peak.Parts),
-			Subject: newSubject(i.Subject), ExplainedBy: newFindingID(i.Peak.ExplainedBy),
-		},
-		Phases: make([]IncidentPhase, len(i.Phases)),
-		Impact: IncidentImpact{
-			Partitions: i.Impact.Partitions, WaitingMessages: i.Impact.Waiting, TimeLagMs: i.Impact.TimeLag,
-			LostMessages: i.Impact.Lost, RepeatedMessages: i.Impact.Repeated, Groups: i.Impact.Groups,
-		},
-		Subject: newSubject(i.Subject), ExplainedBy: newFindingID(i.ExplainedBy()),
-		ClosedAt: timeOf(i.ClosedAt), Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
-		Cause: i.Peak.Cause, SharedID: i.Peak.SharedID, AfterRepair: i.Peak.IsAfterRepair,
-	}
-	for at, p := range i.Phases {
-		out.Phases[at] = IncidentPhase{
-			At: Time(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary, Cause: p.Cause, AfterRepair: p.IsAfterRepair,
-		}
-	}
-	return out
-}
-
-// About returns the incident's subject.
-func (i *Incident) About() subject.ID {
-	if i.Subject == nil {
-		return subject.OfGroup(i.Group)
-	}
-	return i.Subject.id()
-}
-
 // HasEnded reports whether the problem is known to be over. It is false if the incident is open, or if it was closed only
 // because the problem could not be checked any longer.
 func (i *Incident) HasEnded() bool {
@@ -182,100 +134,4 @@ func (i *Incident) PhaseAt(at Time) (phase *IncidentPhase, until Time) {
 		return &i.Phases[len(i.Phases)-1], i.KnownUntil()
 	}
 	return &i.Phases[next-1], i.Phases[next].At
-}
-
-// record is the inverse of NewIncident, for the fields that incident.Merge needs or that clients see.
-func (i *Incident) record() *incident.Incident {
-	f := &i.Finding
-	out := &incident.Incident{
-		ID: i.ID, Group: i.Group, Problem: i.Problem, Others: i.OtherProblems, Start: int64(i.Start), StartIsBound: i.StartIsBound,
-		Subject: i.Subject.id(), SeenAt: int64(i.LastSeen), EndIsBound: i.EndIsBound,
-		Peak: incident.Finding{
-			Kind: f.Kind, Severity: f.Severity, Confidence: f.Confidence, Summary: f.Summary, Evidence: f.Evidence,
-			Remedy: f.Remedy, Place: f.Place, Cause: i.Cause, SharedID: i.SharedID, IsAfterRepair: i.AfterRepair,
-			Parts: partsOf(f.Parts), ExplainedBy: f.ExplainedBy.record(),
-		},
-		Impact: incident.Impact{
-			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,
-			Lost: i.Impact.LostMessages, Repeated: i.Impact.RepeatedMessages, Groups: i.Impact.Groups,
-		},
-		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
-	}
-	if f.Answer != nil {
-		out.Peak.Answer = shortanswer.Answer(*f.Answer)
-	}
-	if i.End != nil {
-		out.End = int64(*i.End)
-	}
-	if i.ClosedAt != nil {
-		out.ClosedAt = int64(*i.ClosedAt)
-	}
-	if i.Outcome != nil {
-		out.Outcome = incident.Outcome(*i.Outcome)
-	}
-	for _, p := range i.Phases {
-		out.Phases = append(out.Phases, incident.Phase{
-			At: int64(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary, Cause: p.Cause, IsAfterRepair: p.AfterRepair,
-		})
-	}
-	return out
-}
-
-// SplitIncidents separates the incidents of groups from the others, and keeps their order. ofGroups is never nil.
-func SplitIncidents(all []Incident) (ofGroups, others []Incident) {
-	ofGroups = []Incident{}
-	for _, i := range all {
-		if i.Subject == nil {
-			ofGroups = append(ofGroups, i)
-		} else {
-			others = append(others, i)
-		}
-	}
-	return ofGroups, others
-}
-
-// WithoutEffects returns the incidents without those that are only the effect of another one in the list.
-func WithoutEffects(all []Incident) []Incident {
-	_, others := SplitIncidents(all)
-	return slices.DeleteFunc(slices.Clone(all), func(effect Incident) bool {
-		return effect.ExplainedBy != nil && slices.ContainsFunc(others, func(cause Incident) bool {
-			return *cause.Subject == effect.ExplainedBy.Subject && cause.Overlaps(effect.Start, effect.KnownUntil())
-		})
-	})
-}
-
-// CompareIncidents is the sort order of incident lists, which is the latest start first.
-func CompareIncidents(a, b *Incident) int {
-	return cmp.Or(cmp.Compare(b.Start, a.Start), cmp.Compare(b.ID, a.ID))
-}
-
-// JoinIncidents merges the records that describe the same incident, and returns the incidents newest first.
-func JoinIncidents(lists ...[]Incident) []Incident {
-	newestFirst := func(a, b Incident) int { return CompareIncidents(&a, &b) }
-	all := slices.Concat(lists...)
-	sorting.Func(all, newestFirst)
-	joined, bySubject := []Incident{}, make(map[subject.ID][]int)
-	for _, i := range slices.Backward(all) {
-		record := i.record()
-		if n := slices.IndexFunc(bySubject[i.About()], func(at int) bool { return incident.IsSame(joined[at].record(), record) }); n >= 0 {
-			at := bySubject[i.About()][n]
-			merged := NewIncident(incident.Merge(joined[at].record(), record), time.Time{})
-			// Each instance has judged its own record by its own clock.
-			merged.Ongoing = merged.End == nil && (joined[at].Ongoing || i.Ongoing)
-			merged.ExplainedBy = i.ExplainedBy
-			if joined[at].ExplainedBy == nil { // only the instances have all accounts
-				merged.ExplainedBy = nil
-			}
-			for _, source := range []*Finding{&joined[at].Finding, &i.Finding} {
-				if source.Kind == merged.Finding.Kind && source.ManualURL != "" {
-					merged.Finding.ManualURL = source.ManualURL // only the instances know their manual-url
-				}
-			}
-			joined[at] = merged
-			continue
-		}
-		bySubject[i.About()], joined = append(bySubject[i.About()], len(joined)), append(joined, i)
-	}
-	sorting.Func(joined, newestFirst)
-	return joined
 }

@@ -1,17 +1,6 @@
 package api
 
-import (
-	"cmp"
-	"iter"
-	"math"
-	"slices"
-
-	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/platform/sorting"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Lag is a group's consumer lag in one partition or across several. Across partitions, message counts and rates are
 // sums, and the other fields describe the worst partition.
@@ -82,18 +71,6 @@ type LagSample struct {
 	AgeMs *int64 `json:"ageMs"`
 }
 
-// NewLagHistory converts the result of lag.Tracker.History.
-func NewLagHistory(samples []lag.Sample) (history []LagSample) {
-	for _, s := range samples {
-		one := LagSample{At: Time(s.At)}
-		if s.Known {
-			one.Messages, one.AgeMs = &s.Messages, &s.Age
-		}
-		history = append(history, one)
-	}
-	return history
-}
-
 // PartitionLag is the lag of a group in a partition.
 type PartitionLag struct {
 	// Topic is the topic name.
@@ -125,114 +102,6 @@ type PartitionLag struct {
 	Note string `json:"note,omitempty"`
 }
 
-// known returns a pointer to n, or nil for lag.None.
-func known(n int64) *int64 {
-	if n < 0 {
-		return nil
-	}
-	return &n
-}
-
-func newLag(l *lag.Lag) Lag {
-	out := Lag{
-		State: l.State.String(), ReadRate: rate(l.ReadRate), WriteRate: rate(l.WriteRate),
-		ByTimestamp: l.Age.ByTimestamp,
-		CatchUpInMs: known(l.CatchUpIn), LossInMs: known(l.LossIn), Lost: l.Lost, Ahead: l.Ahead, Problem: l.Problem,
-	}
-	if l.State != lag.Unknown {
-		out.Messages, out.AgeMs, out.MinAgeMs, out.MaxAgeMs = known(l.Messages), known(l.Age.Likely), known(l.Age.Least), known(l.Age.Most)
-	}
-	return out
-}
-
-func rate(r float64) float64 { return math.Round(r*100) / 100 }
-
-// NewGroupLag converts g without its partitions. It returns nil if g is nil.
-func NewGroupLag(g *lag.Group) *GroupLag {
-	if g == nil {
-		return nil
-	}
-	return &GroupLag{Lag: newLag(&g.Lag), AsOf: Time(g.At), UnknownPartitions: g.Unknown, Dormant: g.Dormant}
-}
-
-// SetLag sets the group's lag, including each partition and its owners. l may be nil.
-func (g *Group) SetLag(l *lag.Group) {
-	if g.Lag = NewGroupLag(l); l == nil {
-		return
-	}
-	owners := g.owners()
-	for i := range l.Partitions {
-		p := &l.Partitions[i]
-		one := PartitionLag{
-			Topic: p.Topic, Partition: p.Number, Members: list(owners[p.Partition]), CommittedOffset: p.Committed,
-			EndOffset: known(p.End),
-			Lag:       newLag(&p.Lag), CommittedAt: timeOf(p.CommittedAt), Note: string(p.Note),
-		}
-		if p.State != lag.Unknown {
-			one.AgeAtCommitMs = known(p.AgeAtCommit)
-		}
-		g.Lag.Partitions = append(g.Lag.Partitions, one)
-	}
-}
-
-// SetLeaders adds the leaders to the lag of the partitions.
-func (l *GroupLag) SetLeaders(v *pipeline.View) {
-	var found image.Partition
-	for i := range l.Partitions {
-		p := &l.Partitions[i]
-		if topic, exists := v.Image.Topics().ByName(p.Topic); exists && topic.Partition(p.Partition, &found) {
-			p.Leader = Node(found.Leader)
-		}
-	}
-}
-
-// owners maps each partition to the members that consume it.
-func (g *Group) owners() map[lag.Partition][]string {
-	owners := make(map[lag.Partition][]string)
-	for i := range g.Members {
-		m := &g.Members[i]
-		has := []Assignment{m.Assigned, m.PendingRevocation}
-		if m.Streams != nil && g.Streams != nil {
-			has = []Assignment{
-				g.Streams.sources(m.Streams.Assigned.Active), g.Streams.sources(m.Streams.PendingRevocation.Active),
-			}
-		}
-		for _, a := range has {
-			for topic, numbers := range a {
-				for _, number := range numbers {
-					p := lag.Partition{Topic: topic, Number: number}
-					owners[p] = append(owners[p], m.MemberID)
-				}
-			}
-		}
-	}
-	return owners
-}
-
-// sources returns the partitions that tasks consume. Task n consumes partition n of each of its source topics.
-func (s *Streams) sources(tasks Assignment) Assignment {
-	a := make(Assignment)
-	for _, sub := range s.Subtopologies {
-		for _, topic := range slices.Concat(sub.SourceTopics, sub.RepartitionSourceTopics) {
-			a[topic] = tasks[sub.ID]
-		}
-	}
-	return a
-}
-
-// OlderFirst orders lags by descending age, then by descending message count. Unknown lag sorts last.
-func OlderFirst(a, b *Lag) int {
-	size := func(l *Lag) (age, messages int64) {
-		if l.AgeMs == nil || l.Messages == nil {
-			return -1, -1
-		}
-		return *l.AgeMs, *l.Messages
-	}
-	ageA, messagesA := size(a)
-	ageB, messagesB := size(b)
-	return cmp.Or(cmp.Compare(ageB, ageA), cmp.Compare(messagesB, messagesA))
-}
-
 // LagStatus summarizes the lag of many groups.
 type LagStatus struct {
 	// States is the number of groups in each lag state. A group whose lag is incomplete never counts as keepsUp.
@@ -250,63 +119,4 @@ type LaggingGroup struct {
 	// Group is the group ID.
 	Group string `json:"group"`
 	GroupLag
-}
-
-const maxLagging = 10
-
-// SummarizeLag summarizes the lag of the given groups.
-func SummarizeLag(all iter.Seq[*lag.Group]) *LagStatus {
-	s := &LagStatus{States: make(map[string]int)}
-	for g := range all {
-		state := g.State
-		if state == lag.KeepsUp && g.Incomplete() { // the group may be blocked in the other partitions
-			state = lag.Unknown
-		}
-		s.States[state.String()]++
-		if g.Incomplete() {
-			s.Incomplete, s.Problem = s.Incomplete+1, cmp.Or(s.Problem, g.Problem)
-		}
-		if g.State > lag.KeepsUp || g.Lost > 0 || g.Ahead > 0 {
-			s.Worst = append(s.Worst, LaggingGroup{g.ID, *NewGroupLag(g)})
-		}
-	}
-	s.Worst = worst(s.Worst)
-	return s
-}
-
-// worst returns up to maxLagging of the groups in all, starting with groups that lost messages and then by descending
-// lag. Dormant groups sort last: an abandoned group lags more than any active group and would otherwise crowd out the
-// active groups.
-func worst(all []LaggingGroup) []LaggingGroup {
-	rank := func(g *LaggingGroup) int {
-		switch {
-		case g.Dormant:
-			return 2
-		case g.Lost == 0:
-			return 1
-		}
-		return 0
-	}
-	sorting.Func(all, func(a, b LaggingGroup) int {
-		return cmp.Or(cmp.Compare(rank(&a), rank(&b)), OlderFirst(&a.Lag, &b.Lag), cmp.Compare(a.Group, b.Group))
-	})
-	all = dedupeGroups(all, func(g LaggingGroup) string { return g.Group })
-	return list(all[:min(len(all), maxLagging)])
-}
-
-// joinLag merges the lag status of two instances, either of which may be nil. counts combines two group counts.
-func joinLag(a, b *LagStatus, counts func(a, b int) int) *LagStatus {
-	if a == nil || b == nil {
-		return cmp.Or(a, b)
-	}
-	out := &LagStatus{
-		States: make(map[string]int), Incomplete: counts(a.Incomplete, b.Incomplete),
-		Problem: cmp.Or(a.Problem, b.Problem),
-		Worst:   worst(slices.Concat(a.Worst, b.Worst)),
-	}
-	addTo(out.States, a.States)
-	for state, n := range b.States {
-		out.States[state] = counts(out.States[state], n)
-	}
-	return out
 }

@@ -1,11 +1,5 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/internal/facts/lagarchive"
-)
-
 // LagDetail holds a group's traffic and the lag of its partitions during about the last hour. It is kept only in memory.
 type LagDetail struct {
 	// Rates is ordered oldest first. The rates are not known between entries that are not adjacent.
@@ -42,41 +36,4 @@ type PartitionHeat struct {
 	Partition int32 `json:"partition"`
 	// Levels has one character per step: the level of the peak time lag as a digit, or a question mark if the lag was not known.
 	Levels string `json:"levels"`
-}
-
-// NewLagDetail converts the result of lag.Tracker.Detail. It returns nil if the group is not tracked.
-func NewLagDetail(d lagarchive.Detail) *LagDetail {
-	if d.HeatFrom == 0 {
-		return nil
-	}
-	out := &LagDetail{
-		Rates: []RateSpan{}, From: Time(d.HeatFrom), StepMs: lagarchive.HeatStep, LimitsMs: lagarchive.HeatLimits,
-		Measured: d.Measured, Partitions: []PartitionHeat{},
-	}
-	for _, f := range d.Flows {
-		out.Rates = append(out.Rates, RateSpan{Time(f.From), Time(f.Until), rate(f.Produced), rate(f.Consumed)})
-	}
-	for _, h := range d.Heat {
-		out.Partitions = append(out.Partitions, PartitionHeat(h))
-	}
-	return out
-}
-
-// trendMinutes is the length of a trend.
-const trendMinutes = 15
-
-// PeaksPerMinute returns the peak lag in messages of up to the last 15 minutes of a history, oldest first, and -1 where it was not
-// measured. The last value is the current lag, so that it falls as soon as a fix works.
-func (l *GroupLag) PeaksPerMinute(history []LagSample) []int64 {
-	const minute = 60_000
-	peaks := slices.Repeat([]int64{-1}, trendMinutes)
-	for _, s := range history {
-		if bar := trendMinutes - 1 - int((l.AsOf-s.At)/minute); s.Messages != nil && bar >= 0 && bar < trendMinutes {
-			peaks[bar] = max(peaks[bar], *s.Messages)
-		}
-	}
-	if l.Messages != nil {
-		peaks[trendMinutes-1] = *l.Messages
-	}
-	return peaks[max(0, slices.IndexFunc(peaks, func(peak int64) bool { return peak >= 0 })):]
 }

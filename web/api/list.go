@@ -1,14 +1,6 @@
 package api
 
-import (
-	"cmp"
-	"slices"
-	"time"
-
-	"github.com/kraftside/kraftside/internal/platform/sorting"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Completeness describes which data a response covers and which it lacks.
 type Completeness struct {
@@ -46,56 +38,6 @@ type Missing struct {
 	// Hidden is true if the entry stands for topics or groups that ACLs may hide, and not for an instance. [Missing.Broker] is then
 	// -1. Only /v1/whatif lists such an entry, at most once.
 	Hidden bool `json:"hidden,omitempty"`
-}
-
-// NewCompleteness returns the completeness, at the given time, of a response from v's instance alone.
-func NewCompleteness(v *pipeline.View, now time.Time) Completeness {
-	c := Completeness{
-		Missing: []Missing{}, Loading: NewLoading(v, now), OffsetsPartitions: []int32{},
-		NotCurrent: NewNotCurrent(v, v.Freshness(now)), PolledMetadata: polledImage(v.Image),
-	}
-	if !v.Assignment.Known {
-		c.Missing = append(c.Missing, Missing{Broker: v.NodeID, Error: NotKnown(v)})
-	}
-	if since := v.Metadata.SilentSince; !since.IsZero() && len(c.NotCurrent) > 0 && v.MetadataKnown() {
-		// The silence does not show what has failed: an instance that reads the log from disk queries the quorum through a broker.
-		c.Missing = append(c.Missing, Missing{Broker: v.NodeID,
-			Error: "its metadata may be outdated, and was last known to be current at " + since.UTC().Format(time.RFC3339)})
-	}
-	for _, p := range v.FollowedPartitions() {
-		if p.Answers {
-			c.OffsetsPartitions = append(c.OffsetsPartitions, p.Partition)
-		}
-	}
-	return c
-}
-
-// NotKnown returns the message that the instance has not discovered the partitions of __consumer_offsets yet. The
-// message explains why an instance that has just started, or cannot reach Kafka, has no groups.
-func NotKnown(v *pipeline.View) string {
-	text := "this instance has not discovered the partitions of " + kafka.OffsetsTopic + " yet"
-	if p := v.Assignment.Problem; p != nil {
-		text += ": " + p.Error()
-	}
-	return text
-}
-
-// Add merges in the completeness of another instance's response.
-func (c *Completeness) Add(other Completeness) {
-	c.Missing = list(c.Missing)
-	for _, m := range other.Missing {
-		if !m.Hidden || !slices.ContainsFunc(c.Missing, func(known Missing) bool { return known.Hidden }) {
-			c.Missing = append(c.Missing, m)
-		}
-	}
-	c.Loading = append(c.Loading, other.Loading...)
-	c.PolledMetadata = cmp.Or(c.PolledMetadata, other.PolledMetadata)
-	c.NotCurrent = JoinNotCurrent(c.NotCurrent, other.NotCurrent)
-	c.OffsetsPartitions = append(list(c.OffsetsPartitions), other.OffsetsPartitions...)
-	sorting.Func(c.Missing, func(a, b Missing) int { return cmp.Compare(a.Broker, b.Broker) })
-	sorting.Func(c.Loading, func(a, b Loading) int { return cmp.Compare(a.Partition, b.Partition) })
-	slices.Sort(c.OffsetsPartitions)
-	c.OffsetsPartitions = slices.Compact(c.OffsetsPartitions)
 }
 
 // Groups is one page of a list with an entry per group.

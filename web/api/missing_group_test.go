@@ -7,10 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/test/harness/webtest"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 func TestMissingGroupDetails(t *testing.T) {
@@ -32,6 +32,6 @@ func TestMissingGroupDetails(t *testing.T) {
 		{`PartitionChangeRecord {"topicId":"$9","partitionId":0,"leader":-1}`, "__consumer_offsets-0 has no leader."},
 	} {
 		c.Metadata(step.record)
-		require.Contains(t, strings.Join(api.MissingGroupDetails(c.View(), "payments"), " "), step.want)
+		require.Contains(t, strings.Join(describe.MissingGroupDetails(c.View(), "payments"), " "), step.want)
 	}
 }

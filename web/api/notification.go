@@ -1,13 +1,5 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/text/humanize"
-	"github.com/kraftside/kraftside/pipeline"
-)
-
 // Notification says whether a critical finding has been sent, and otherwise why not.
 type Notification struct {
 	// State is one of these. Later releases may add states.
@@ -33,31 +25,3 @@ const (
 	NotificationLimited = "limited"
 	NotificationFailing = "failing"
 )
-
-// WhyNotSent returns the reason why a finding has not been sent, or "" if it has been, or is not meant to be.
-func (f *Finding) WhyNotSent() string {
-	if f.Notification == nil {
-		return ""
-	}
-	return humanize.Escape(f.Notification.Summary)
-}
-
-// ignoredByRule returns the notification of a finding that would be critical without a group rule, or nil.
-func ignoredByRule(f *diagnose.Finding) *Notification {
-	if !f.Ignored {
-		return nil
-	}
-	return &Notification{NotificationIgnored, "it would be critical, but a group rule ignores the group"}
-}
-
-// NewIgnoredGroups returns the first of v's groups that would be critical if isIgnored were false.
-func NewIgnoredGroups(v *pipeline.View, checker *diagnose.Checker, isIgnored func(group string) bool) (ids []string) {
-	wouldBeCritical := func(f diagnose.Finding) bool { return f.Ignored }
-	unverified, _ := checker.Triage()
-	for _, g := range unverified {
-		if len(ids) < maxAttention && v.Answers(g) && isIgnored(g.ID) && slices.ContainsFunc(checker.Check(g).Findings, wouldBeCritical) {
-			ids = append(ids, g.ID)
-		}
-	}
-	return ids
-}

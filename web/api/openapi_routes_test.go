@@ -1,6 +1,6 @@
 //go:build !race
 
-package api
+package api_test
 
 import (
 	"reflect"
@@ -9,8 +9,10 @@ import (
 
 	"github.com/getkin/kin-openapi/openapi3"
 
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/whatif"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // liveness is the response of /healthz.
@@ -24,9 +26,9 @@ type readiness struct {
 	// Ready is true if the instance's results are complete and current.
 	Ready bool `json:"ready"`
 	// Reasons lists why the instance is not ready.
-	Reasons []Reason `json:"reasons"`
+	Reasons []api.Reason `json:"reasons"`
 	// Warnings lists problems that do not affect readiness.
-	Warnings []Reason `json:"warnings,omitempty"`
+	Warnings []api.Reason `json:"warnings,omitempty"`
 }
 
 type parameters = []*openapi3.Parameter
@@ -60,7 +62,7 @@ func pathParameter(name, description string) *openapi3.Parameter {
 }
 
 func matchParameter(what string) *openapi3.Parameter {
-	return queryParameter("match", openapi3.NewStringSchema().WithMaxLength(maxExpression),
+	return queryParameter("match", openapi3.NewStringSchema().WithMaxLength(groupfilter.MaxExpression),
 		"An unanchored RE2 regular expression for the "+what+".")
 }
 
@@ -86,13 +88,13 @@ var (
 		bytesParameter, localParameter,
 	}
 	filterParameters = parameters{
-		listParameter("verdict", Verdicts(), "Include only groups with one of these verdicts."),
-		listParameter("type", Types(), "Include only groups of these types."),
-		listParameter("state", States(), "Include only groups in one of these states."),
+		listParameter("verdict", groupfilter.Verdicts(), "Include only groups with one of these verdicts."),
+		listParameter("type", groupfilter.Types(), "Include only groups of these types."),
+		listParameter("state", groupfilter.States(), "Include only groups in one of these states."),
 		matchParameter("group ID"),
 		stringParameter("topic", "Include only groups that subscribe to this topic or have offsets in it."),
-		listParameter("severity", Severities(), "Include only groups whose most severe finding has one of these severities."),
-		listParameter("kind", FindingKinds(), "Include only groups that have a finding of one of these kinds."),
+		listParameter("severity", groupfilter.Severities(), "Include only groups whose most severe finding has one of these severities."),
+		listParameter("kind", groupfilter.FindingKinds(), "Include only groups that have a finding of one of these kinds."),
 		stringParameter("label", "Include only groups with these comma-separated labels, each written as NAME=VALUE. "+
 			"A repeated name accepts any of its values, and an empty value selects the groups without that label."),
 	}
@@ -110,28 +112,28 @@ func routes(s *schemas) []route {
 	invalid := map[int]string{400: badParameter}
 	return withBrokerLog([]route{
 		{
-			pattern: "GET /v1/status", id: "getStatus", tag: "Cluster", response: Status{},
+			pattern: "GET /v1/status", id: "getStatus", tag: "Cluster", response: api.Status{},
 			summary:    "Get the status of the cluster and its instances",
 			parameters: parameters{localParameter},
 		},
 		{
-			pattern: "GET /v1/brokers", id: "listBrokers", tag: "Cluster", response: BrokerList{},
+			pattern: "GET /v1/brokers", id: "listBrokers", tag: "Cluster", response: api.BrokerList{},
 			summary:    "List the registered brokers",
 			parameters: parameters{queryParameter("detail", openapi3.NewBoolSchema().WithDefault(false), "Include `detail`.")},
 		},
 		{
-			pattern: "GET /v1/topics", id: "listTopics", tag: "Cluster", response: TopicList[Topic]{},
+			pattern: "GET /v1/topics", id: "listTopics", tag: "Cluster", response: api.TopicList[api.Topic]{},
 			summary:    "List topics",
 			parameters: paged(matchParameter("topic name"), measureParameter), failures: invalid,
 		},
 		{
-			pattern: "GET /v1/topics/{topic}", id: "getTopic", tag: "Cluster", response: OneTopic{},
+			pattern: "GET /v1/topics/{topic}", id: "getTopic", tag: "Cluster", response: api.OneTopic{},
 			summary:    "Get a topic",
 			parameters: parameters{pathParameter("topic", "The topic name."), measureParameter, localParameter},
 			failures:   map[int]string{404: "`notFound`: the topic does not exist."},
 		},
 		{
-			pattern: "GET /v1/changes", id: "listChanges", tag: "Cluster", response: ChangeList{},
+			pattern: "GET /v1/changes", id: "listChanges", tag: "Cluster", response: api.ChangeList{},
 			summary: "List metadata changes and the rebalances that they triggered",
 			description: "Lists the batches and transactions of the metadata log that changed topics, partitions, " +
 				"brokers, configs or the quorum. Routine changes, such as moving a leader between running brokers, " +
@@ -144,14 +146,14 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
-			pattern: "GET /v1/groups", id: "listGroups", tag: "Groups", response: Groups[Group]{},
+			pattern: "GET /v1/groups", id: "listGroups", tag: "Groups", response: api.Groups[api.Group]{},
 			summary: "List groups",
 			description: "While a coordinator moves, two instances may report the same group. The response uses the " +
 				"one that has read more of the metadata log.",
 			parameters: paged(filterParameters...), failures: invalid,
 		},
 		{
-			pattern: "GET /v1/summaries", id: "listSummaries", tag: "Groups", response: Groups[Summary]{},
+			pattern: "GET /v1/summaries", id: "listSummaries", tag: "Groups", response: api.Groups[api.Summary]{},
 			summary: "List groups without their members",
 			parameters: append(paged(filterParameters...),
 				queryParameter("keywords", openapi3.NewBoolSchema().WithDefault(false), "Include each group's `keywords`."),
@@ -159,18 +161,18 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
-			pattern: "GET /v1/verify", id: "verify", tag: "Groups", response: Groups[Group]{},
+			pattern: "GET /v1/verify", id: "verify", tag: "Groups", response: api.Groups[api.Group]{},
 			summary:    "List the groups whose verdict is neither match nor none",
 			parameters: paged(), failures: invalid,
 		},
 		{
-			pattern: "GET /v1/groups/{group}", id: "getGroup", tag: "Groups", response: Group{},
+			pattern: "GET /v1/groups/{group}", id: "getGroup", tag: "Groups", response: api.Group{},
 			summary:    "Get a group, with its topic hashes, lag per partition and lag history",
 			parameters: parameters{groupParameter, localParameter},
 			failures:   map[int]string{404: "`notFound`: the group does not exist."},
 		},
 		{
-			pattern: "GET /v1/offset-events", id: "listOffsetEvents", tag: "Groups", response: OffsetEventList{},
+			pattern: "GET /v1/offset-events", id: "listOffsetEvents", tag: "Groups", response: api.OffsetEventList{},
 			summary: "List rewinds, skips and removals of committed offsets",
 			description: "Merges the events of every instance that follows a group's partition of `__consumer_offsets`. " +
 				"An instance keeps the last four events of each group, even after the group has been removed.",
@@ -182,7 +184,7 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
-			pattern: "GET /v1/incidents", id: "listIncidents", tag: "Groups", response: IncidentList{},
+			pattern: "GET /v1/incidents", id: "listIncidents", tag: "Groups", response: api.IncidentList{},
 			summary: "List the open and past incidents",
 			description: "Merges the records of all instances, and includes groups that have been removed. Without `group`, " +
 				"each instance filters and pages its own records first. Until the instances have exchanged their records, an " +
@@ -200,7 +202,7 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
-			pattern: "GET /v1/diagnosis", id: "getDiagnosis", tag: "Cluster", response: SubjectDiagnosis{},
+			pattern: "GET /v1/diagnosis", id: "getDiagnosis", tag: "Cluster", response: api.SubjectDiagnosis{},
 			summary:     "Explain what is wrong with a broker, a topic or the cluster",
 			description: "Without a parameter, the subject is the cluster.",
 			parameters: parameters{
@@ -211,7 +213,7 @@ func routes(s *schemas) []route {
 			failures: map[int]string{400: badParameter, 404: "`notFound`: the broker is not registered, or the topic does not exist."},
 		},
 		{
-			pattern: "GET /v1/lag", id: "getLagHistory", tag: "Groups", response: LagHistory{},
+			pattern: "GET /v1/lag", id: "getLagHistory", tag: "Groups", response: api.LagHistory{},
 			summary:     "Get a group's past consumer lag",
 			description: "Merges the records of the instances that respond. The group may have been removed.",
 			parameters: parameters{
@@ -222,7 +224,7 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
-			pattern: "GET /v1/report", id: "getReport", tag: "Groups", response: Report{},
+			pattern: "GET /v1/report", id: "getReport", tag: "Groups", response: api.Report{},
 			summary:     "Write an incident or a period as Markdown",
 			description: "By default, the report is about the group's latest incident or, without a group, about the last 24 hours.",
 			parameters: parameters{
@@ -234,7 +236,7 @@ func routes(s *schemas) []route {
 			failures: map[int]string{400: badParameter, 404: "`notFound`: the group has no such incident."},
 		},
 		{
-			pattern: "GET /v1/coverage", id: "getCoverage", tag: "Rebalances", response: Coverage{},
+			pattern: "GET /v1/coverage", id: "getCoverage", tag: "Rebalances", response: api.Coverage{},
 			summary:     "Get how far back the history is complete",
 			description: "Covers the merged history of the instances that respond.",
 			parameters:  parameters{stringParameter("group", "Consider only this group's rebalances."), localParameter},
@@ -242,7 +244,7 @@ func routes(s *schemas) []route {
 		},
 		{
 			pattern: "GET /v1/groups/{group}/rebalances", id: "listGroupRebalances", tag: "Rebalances",
-			response: Rebalances{},
+			response: api.Rebalances{},
 			summary:  "List a group's rebalances and their causes",
 			description: "Merges the history of every instance that follows the group's partition of " +
 				"`__consumer_offsets`. A rebalance appears once it has been persisted.",
@@ -257,12 +259,12 @@ func routes(s *schemas) []route {
 			},
 		},
 		{
-			pattern: "GET /v1/rebalances", id: "listRebalances", tag: "Rebalances", response: RebalanceList{},
+			pattern: "GET /v1/rebalances", id: "listRebalances", tag: "Rebalances", response: api.RebalanceList{},
 			summary:    "List the rebalances of all groups",
 			parameters: paged(sinceParameter), failures: invalid,
 		},
 		{
-			pattern: "GET /v1/explanation", id: "explain", tag: "Rebalances", response: Explanation{},
+			pattern: "GET /v1/explanation", id: "explain", tag: "Rebalances", response: api.Explanation{},
 			summary: "Explain a rebalance in the words of the explain command",
 			parameters: parameters{
 				stringParameter("group", "The group ID.").WithRequired(true), epochParameter, idParameter,
@@ -273,7 +275,7 @@ func routes(s *schemas) []route {
 			failures: map[int]string{400: badParameter, 404: "`notFound`: the group or rebalance does not exist."},
 		},
 		{
-			pattern: "GET /v1/timeline", id: "getTimeline", tag: "Rebalances", response: Timeline{},
+			pattern: "GET /v1/timeline", id: "getTimeline", tag: "Rebalances", response: api.Timeline{},
 			summary: "Summarize the metadata changes, rebalances and offset events in a period",
 			description: "The response is not paginated. `moreLanes`, `moreChanges` and `moreOffsetEvents` count what " +
 				"did not fit.",
@@ -288,7 +290,7 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
-			pattern: "GET /v1/advice", id: "listAdvice", tag: "Rebalances", response: Groups[GroupAdvice]{},
+			pattern: "GET /v1/advice", id: "listAdvice", tag: "Rebalances", response: api.Groups[api.GroupAdvice]{},
 			summary:    "List the groups that rebalanced, with settings that would have helped",
 			parameters: paged(stringParameter("group", "Include only this group."), sinceParameter), failures: invalid,
 		},
@@ -310,7 +312,7 @@ func routes(s *schemas) []route {
 		},
 		{
 			pattern: "POST /v1/whatif", id: "whatif", tag: "Rebalances",
-			body: []whatif.Change{}, response: Whatif[Prediction]{},
+			body: []whatif.Change{}, response: api.Whatif[api.Prediction]{},
 			summary: "Predict the outages and rebalances that planned changes would cause",
 			description: "The body lists the changes in order, and may be up to 100 changes and 4 MiB. They are " +
 				"validated against the current metadata. Nothing is changed in Kafka.",
@@ -322,7 +324,7 @@ func routes(s *schemas) []route {
 			},
 		},
 		{
-			pattern: "GET /v1/subscriptions", id: "listSubscriptions", tag: "Peers", response: SubscriptionList{},
+			pattern: "GET /v1/subscriptions", id: "listSubscriptions", tag: "Peers", response: api.SubscriptionList{},
 			summary: "List this instance's groups by subscribed topic",
 			parameters: parameters{
 				stringParameter("first", "The first topic name in the range, inclusive."),
@@ -342,7 +344,7 @@ func routes(s *schemas) []route {
 			},
 		},
 		{
-			pattern: "POST /v1/broker-log", id: "getBrokerLog", tag: "Peers", body: BrokerLogQuery{}, response: BrokerLog{},
+			pattern: "POST /v1/broker-log", id: "getBrokerLog", tag: "Peers", body: api.BrokerLogQuery{}, response: api.BrokerLog{},
 			summary: "Get the local broker's log events about a group",
 			description: "Sidecars use this route to diagnose a group that has a problem. The response has up to 100 events, " +
 				"and none if the sidecar does not read its broker's log. Only the first 1,000 topics and hosts count.",
@@ -425,7 +427,7 @@ func routes(s *schemas) []route {
 func withBrokerLog(all []route) []route {
 	for _, r := range all {
 		if strings.HasPrefix(r.pattern, "GET /v1/groups/") {
-			r.pattern, r.id, r.body = strings.Replace(r.pattern, "GET", "POST", 1), r.id+"WithBrokerLog", GroupEvidence{}
+			r.pattern, r.id, r.body = strings.Replace(r.pattern, "GET", "POST", 1), r.id+"WithBrokerLog", api.GroupEvidence{}
 			r.description = "Like GET, but also uses the given evidence from the brokers' logs, and from the application's logs and pods."
 			r.failures = map[int]string{
 				400: "`badRequest`: the body or a parameter is invalid.", 404: r.failures[404], 413: "`tooLarge`: the body exceeds 4 MiB.",
@@ -447,9 +449,9 @@ func uiFile(path, id, what, mediaType string) route {
 func eventStream(s *schemas) openapi3.Content {
 	content := textContent("text/event-stream")
 	content["text/event-stream"].Extensions = map[string]any{"x-events": openapi3.Schemas{
-		"change":    s.of(reflect.TypeFor[Change]()),
-		"rebalance": s.of(reflect.TypeFor[Rebalance]()),
-		"missing":   s.of(reflect.TypeFor[[]Missing]()),
+		"change":    s.of(reflect.TypeFor[api.Change]()),
+		"rebalance": s.of(reflect.TypeFor[api.Rebalance]()),
+		"missing":   s.of(reflect.TypeFor[[]api.Missing]()),
 		"lost":      openapi3.NewObjectSchema().NewRef(),
 	}}
 	return content

@@ -1,6 +1,6 @@
 //go:build !race
 
-package api
+package api_test
 
 import (
 	"encoding/json"
@@ -15,11 +15,18 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/metadatalog"
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/topichash"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // schemas converts Go types to OpenAPI schemas. openapi3gen derives their structure, and schemas adds what reflection
@@ -54,19 +61,30 @@ func (s *schemas) listEnums() {
 		}
 	}
 	of := func(v any) []string { return s.source.constants(reflect.TypeOf(v)) }
-	var memberStates, anomalies []string
+	var memberStates, anomalies, lagStates []string
+	for _, state := range lag.States {
+		lagStates = append(lagStates, state.String())
+	}
 	for state := range groups.MemberUnknown + 1 {
 		memberStates = append(memberStates, state.String())
 	}
 	for kind := groups.AnomalyKind(0); !strings.HasPrefix(kind.String(), "anomaly "); kind++ {
 		anomalies = append(anomalies, kind.String())
 	}
-	add(Types(), "Group.Type", "Summary.Type", "Rebalance.Type", "OpenRebalance.Type", "Gap.Type", "SetOff.Type",
+	add(groupfilter.Types(), "Group.Type", "Summary.Type", "Rebalance.Type", "OpenRebalance.Type", "Gap.Type", "SetOff.Type",
 		"BusyGroup.Type", "Prediction.Type")
-	add(States(), "Group.State", "Summary.State")
+	add(groupfilter.States(), "Group.State", "Summary.State")
 	add(memberStates, "Member.State")
 	add(anomalies, "Anomaly.Kind")
-	add(texts(lag.States), "Lag.State")
+	add(lagStates, "Lag.State")
+	add(of(topichash.Verdict("")), "MetadataHash.Verdict", "HashChange.Verdict", "Summary.Verdict")
+	add(of(metadatalog.ProblemKind("")), "Problem.Kind")
+	add(of(offsetslog.ProblemKind("")), "GroupsProblem.Kind")
+	add(of(pipeline.Scope("")), "GroupsStatus.Scope")
+	add(of(health.VoterState("")), "Voter.State")
+	add(of(whatif.OutageKind("")), "Outage.Kind")
+	add(of(whatif.DurabilityKind("")), "DurabilityLoss.Kind")
+	add(of(whatif.Bump("")), "Prediction.Bump")
 	add(of(lag.Note("")), "PartitionLag.Note")
 	add(of(rebalance.Kind("")), "Cause.Kind", "LaneRebalance.Cause", "LaneCount.Cause")
 	add(of(rebalance.Confidence("")), "Cause.Confidence", "Episode.Confidence", "Step.Confidence", "Remedy.Confidence")
@@ -76,11 +94,11 @@ func (s *schemas) listEnums() {
 	add(of(rebalance.RecoveryState("")), "Recovery.State")
 	add(of(delta.ChangeKind("")), "MetadataChange.Kind", "TimelineChange.Kind")
 	add(of(fault.Component("")), "Status.Quarantined")
-	add([]string{AsCause, AsTrigger}, "SetOff.As")
-	add([]string{LogMetadata, LogOffsets}, "NotCurrent.Log")
-	add([]string{StateUnknown, StateOutdated}, "NotCurrent.State")
-	add([]string{RoleAnswers, RoleFollows}, "OffsetsPartition.Role")
-	add(s.source.constantsWithPrefix(module+"web", "code"), "ErrorBody.Code")
+	add([]string{api.AsCause, api.AsTrigger}, "SetOff.As")
+	add([]string{api.LogMetadata, api.LogOffsets}, "NotCurrent.Log")
+	add([]string{api.StateUnknown, api.StateOutdated}, "NotCurrent.State")
+	add([]string{api.RoleAnswers, api.RoleFollows}, "OffsetsPartition.Role")
+	add(s.source.constantsWithPrefix(module+"internal/serve/web", "code"), "ErrorBody.Code")
 }
 
 // enum returns the values of a field, or nil if it is not enumerated.
@@ -107,9 +125,9 @@ func (s *schemas) of(t reflect.Type) *openapi3.SchemaRef {
 func customize(_ string, t reflect.Type, _ reflect.StructTag, schema *openapi3.Schema) error {
 	schema.Nullable = false // OpenAPI 3.1 has the null type instead
 	switch t {
-	case reflect.TypeFor[Time]():
+	case reflect.TypeFor[api.Time]():
 		*schema = *openapi3.NewDateTimeSchema()
-	case reflect.TypeFor[Hash]():
+	case reflect.TypeFor[api.Hash]():
 		*schema = *openapi3.NewStringSchema().WithPattern(`^-?[0-9]+$`)
 	case reflect.TypeFor[kafka.UUID]():
 		*schema = *openapi3.NewStringSchema().WithPattern(`^[A-Za-z0-9_-]{22}$`)
@@ -178,15 +196,15 @@ func (s *schemas) refineFields(t reflect.Type, object *openapi3.Schema) {
 
 // componentNames renames the types whose Go names are unexported, generic or ambiguous.
 var componentNames = map[reflect.Type]string{
-	reflect.TypeFor[liveness]():            "Liveness",
-	reflect.TypeFor[readiness]():           "Readiness",
-	reflect.TypeFor[Groups[Group]]():       "GroupList",
-	reflect.TypeFor[Groups[Summary]]():     "SummaryList",
-	reflect.TypeFor[Groups[GroupAdvice]](): "AdviceList",
-	reflect.TypeFor[whatif.Change]():       "PlannedChange",
-	reflect.TypeFor[lag.Partition]():       "TopicPartition",
-	reflect.TypeFor[lag.Question]():        "EndsRequest",
-	reflect.TypeFor[lag.Answer]():          "EndsResponse",
+	reflect.TypeFor[liveness]():                    "Liveness",
+	reflect.TypeFor[readiness]():                   "Readiness",
+	reflect.TypeFor[api.Groups[api.Group]]():       "GroupList",
+	reflect.TypeFor[api.Groups[api.Summary]]():     "SummaryList",
+	reflect.TypeFor[api.Groups[api.GroupAdvice]](): "AdviceList",
+	reflect.TypeFor[whatif.Change]():               "PlannedChange",
+	reflect.TypeFor[lag.Partition]():               "TopicPartition",
+	reflect.TypeFor[lag.Question]():                "EndsRequest",
+	reflect.TypeFor[lag.Answer]():                  "EndsResponse",
 }
 
 func componentName(t reflect.Type) string {

@@ -1,6 +1,6 @@
 //go:build !race
 
-package api
+package api_test
 
 import (
 	"go/ast"
@@ -42,10 +42,10 @@ func (s *source) load(path string) *declared {
 	}
 	d := &declared{comments: map[string]string{}, jsonNames: map[string]string{}}
 	s.packages[path] = d
-	files, err := filepath.Glob(filepath.Join("../..", strings.TrimPrefix(path, module), "*.go"))
+	files, err := filepath.Glob(filepath.Join("../..", strings.TrimSuffix(strings.TrimPrefix(path, module), "_test"), "*.go"))
 	require.NoError(s.t, err)
 	for _, name := range files {
-		if strings.HasSuffix(name, "_test.go") && path != module+"web/api" { // the probe types are in a test file
+		if strings.HasSuffix(name, "_test.go") != strings.HasSuffix(path, "_test") { // the probe types are in a test file
 			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments|parser.SkipObjectResolution)

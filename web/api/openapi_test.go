@@ -2,7 +2,7 @@
 
 // The generator starts no goroutines, so race builds skip it and do not have to compile kin-openapi.
 
-package api
+package api_test
 
 import (
 	"bytes"
@@ -18,6 +18,8 @@ import (
 
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // openAPIFile is embedded by package web, whose tests check it against the server's routes and responses.
@@ -122,7 +124,7 @@ func (r *route) operation(s *schemas, c *openapi3.Components) *openapi3.Operatio
 	}
 	o.AddResponse(200, ok)
 	for status, description := range r.failures {
-		o.AddResponse(status, jsonResponse(description, s.of(reflect.TypeFor[Error]())))
+		o.AddResponse(status, jsonResponse(description, s.of(reflect.TypeFor[api.Error]())))
 	}
 	r.addSharedResponses(o, s, c)
 	if strings.Contains(r.pattern, " /v1/") {
@@ -143,7 +145,7 @@ func (r *route) addSharedResponses(o *openapi3.Operation, s *schemas, c *openapi
 		c.Responses[name] = &openapi3.ResponseRef{Value: response}
 		o.Responses.Set(strconv.Itoa(status), &openapi3.ResponseRef{Ref: "#/components/responses/" + name})
 	}
-	failure, notReady := s.of(reflect.TypeFor[Error]()), s.of(reflect.TypeFor[readiness]())
+	failure, notReady := s.of(reflect.TypeFor[api.Error]()), s.of(reflect.TypeFor[readiness]())
 	add(405, "MethodNotAllowed", jsonResponse("`methodNotAllowed`: the route does not accept this method.", failure),
 		openapi3.Headers{"Allow": header("The accepted methods.")})
 	add(500, "Internal", jsonResponse("`internal`: a bug in kraftside.", failure), nil)

@@ -1,12 +1,6 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/internal/whatif"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Harm is the impact of planned changes on partition availability and durability. Except for the group counts in
 // summaries, every instance reports the same result.
@@ -33,7 +27,7 @@ type Outage struct {
 	//   - underMinIsr: the partitions reject producers that use acks=all, and deliver no new records to consumers (Kafka 3.7+).
 	//   - coordinatorUnderMinIsr: the same for __consumer_offsets, so groups can neither commit nor rebalance.
 	//   - reassignmentWaits: the partitions keep their old replicas because a target replica is down or out of sync.
-	Kind whatif.OutageKind `json:"kind"`
+	Kind string `json:"kind"`
 	// After is the step that starts the outage.
 	After string `json:"after"`
 	// Until is the step that ends the outage, or null if no step does.
@@ -53,44 +47,9 @@ type DurabilityLoss struct {
 	//   - replicasBelowMinIsr: the partitions are left with fewer replicas than min.insync.replicas.
 	//   - fewerReplicas: the partitions get a lower replication factor, or keep a replica on a broker that the plan unregisters.
 	//   - fewerRacks: the replicas are in fewer racks than before.
-	Kind whatif.DurabilityKind `json:"kind"`
+	Kind string `json:"kind"`
 	// Partitions counts the affected partitions and names at most 50.
 	Partitions PartitionCount `json:"partitions"`
 	// Summary describes the change and its consequences, without a final period.
 	Summary string `json:"summary"`
-}
-
-// NewHarm returns the outages and durability losses that p would cause if applied to v's image.
-func NewHarm(v *pipeline.View, p *whatif.Plan) Harm {
-	ofQuorum, assumedVoters := p.QuorumOutages(QuorumOf(v))
-	ofPartitions, assumed := p.Outages(v.BrokerConfigs)
-	h := Harm{Outages: NewOutages(slices.Concat(ofQuorum, ofPartitions)), AssumedVoters: assumedVoters}
-	losses, assumedForLosses := p.DurabilityLosses(v.BrokerConfigs)
-	for _, l := range losses {
-		h.DurabilityLosses = append(h.DurabilityLosses, DurabilityLoss{l.Kind, PlannedCount(l.Partitions, l.First), l.Summary})
-	}
-	if assumed || assumedForLosses {
-		h.Assumed = assumedMinISR(v)
-	}
-	return h
-}
-
-// NewOutages converts predicted outages to their API form, without summaries.
-func NewOutages(predicted []whatif.Outage) []Outage {
-	all := []Outage{}
-	for _, o := range predicted {
-		all = append(all, Outage{
-			Kind: o.Kind, After: o.After, Until: text(o.Until), Partitions: PlannedCount(o.Partitions, o.First), Advice: o.Advice,
-		})
-	}
-	return all
-}
-
-// PlannedCount converts the partitions that a plan affects to their API form.
-func PlannedCount(count int, first []whatif.TopicPartition) PartitionCount {
-	out := PartitionCount{Count: count}
-	for _, p := range first {
-		out.First = append(out.First, NamedPartition{Topic: p.Topic, Partition: p.Partition})
-	}
-	return out
 }

@@ -1,12 +1,6 @@
 package api
 
-import (
-	"time"
-
-	"github.com/kraftside/kraftside/groups/offsetslog"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // These are the roles that an instance can have for a partition of __consumer_offsets.
 const (
@@ -41,7 +35,7 @@ type OffsetsPartition struct {
 // determining which partitions to read.
 type GroupsProblem struct {
 	// Kind is the type of problem.
-	Kind offsetslog.ProblemKind `json:"kind"`
+	Kind string `json:"kind"`
 	// Message describes the error.
 	Message string `json:"message"`
 	// Advice says how to fix the problem.
@@ -50,43 +44,6 @@ type GroupsProblem struct {
 	Since *Time `json:"since"`
 	// Attempts is the number of failed attempts.
 	Attempts int `json:"attempts"`
-}
-
-// NewOffsetsPartitions returns the status of the followed partitions of __consumer_offsets at the given time.
-func NewOffsetsPartitions(v *pipeline.View, now time.Time) []OffsetsPartition {
-	all := []OffsetsPartition{}
-	_, left := v.LoadProgress(now)
-	for _, p := range v.FollowedPartitions() {
-		o := OffsetsPartition{
-			Partition: p.Partition, Role: RoleFollows, Offset: Offset(p.Next - 1), EndOffset: Offset(p.End),
-			Leader: Node(p.Coordinator), Loading: p.Loading, Problem: newGroupsProblem(p.Problem),
-		}
-		if p.Answers {
-			o.Role = RoleAnswers
-		}
-		if p.Loading {
-			o.Percent, o.RemainingMs = new(int(p.Percent())), remaining(left)
-		}
-		all = append(all, o)
-	}
-	return all
-}
-
-func newGroupsProblem(p *offsetslog.Problem) *GroupsProblem {
-	if p == nil {
-		return nil
-	}
-	return &GroupsProblem{
-		Kind: p.Kind, Message: withoutAdvice(p.Error(), p.Advice), Advice: p.Advice,
-		Since: timeOf(p.Since.UnixMilli()), Attempts: p.Attempts,
-	}
-}
-
-func remaining(left time.Duration) *int64 {
-	if left < 0 {
-		return nil
-	}
-	return new(left.Milliseconds())
 }
 
 // Loading is a __consumer_offsets partition that has not been read to the end yet, so its groups are missing from the
@@ -102,18 +59,4 @@ type Loading struct {
 	RemainingMs *int64 `json:"remainingMs"`
 	// Problem is set if the partition cannot be read.
 	Problem *GroupsProblem `json:"problem,omitempty"`
-}
-
-// NewLoading lists the partitions that v is responsible for and that are loading at the given time.
-func NewLoading(v *pipeline.View, now time.Time) (all []Loading) {
-	_, left := v.LoadProgress(now)
-	for _, p := range v.FollowedPartitions() {
-		if p.Loading && p.Answers {
-			all = append(all, Loading{
-				Broker: Node(v.NodeID), Partition: p.Partition, Percent: int(p.Percent()),
-				RemainingMs: remaining(left), Problem: newGroupsProblem(p.Problem),
-			})
-		}
-	}
-	return all
 }

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-
-	"github.com/kraftside/kraftside/internal/facts/podfacts"
 )
 
 // PodFacts holds what Kubernetes says about the workload that runs a group's consumers, without any name, image or message. Pods and
@@ -152,81 +150,4 @@ type PodReference struct {
 	// Step says how kubectl can carry out the next step: describePod, readLog, dumpThreads, rollBack, scaleUp, resume,
 	// describeScaler or resumeScaler. Later releases may add steps.
 	Step string `json:"step,omitempty"`
-}
-
-// NewPodReference converts a reference, which may be nil, to its API form.
-func NewPodReference(r *podfacts.Reference) *PodReference {
-	if r == nil {
-		return nil
-	}
-	return &PodReference{
-		Cause: string(r.Cause), Pods: r.Pods, Members: r.Members, Revision: r.Revision, StoppedAt: Time(r.StoppedAt), Step: string(r.Step),
-	}
-}
-
-// NewPodFacts converts facts to their API form.
-func NewPodFacts(f *podfacts.Facts) *PodFacts {
-	out := &PodFacts{
-		Onset: Time(f.Onset), MayBeCopy: f.MayBeCopy, IsJob: f.IsJob, IsStatefulSet: f.IsStatefulSet, IsScaledByKEDA: f.IsScaledByKEDA,
-		IsSuspended: f.IsSuspended, IsScaledToZero: f.IsScaledToZero, CannotCreatePods: f.CannotCreatePods, FormerReplicas: f.FormerReplicas,
-		Revision: f.Revision, RestorableRevision: f.RestorableRevision, IsPausedByKEDA: f.IsPausedByKEDA,
-	}
-	for _, r := range f.Rollouts {
-		out.Rollouts = append(out.Rollouts, PodRollout{Revision: r.Revision, At: Time(r.At)})
-	}
-	for _, p := range f.Pods {
-		t := &p.Trouble
-		out.Pods = append(out.Pods, PodState{
-			CreatedAt: Time(p.CreatedAt), StartedAt: Time(p.StartedAt), Revision: p.Revision, IsActive: p.IsActive, IsRunning: p.IsRunning,
-			HeldMember: p.HeldMember, Trouble: PodTrouble{
-				Cause: string(t.Cause), IsOfContainer: t.IsOfContainer, HasRestarted: t.HasRestarted, IsLoop: t.IsLoop, EndedAt: Time(t.EndedAt),
-				WasKilled: t.WasKilled, HasMemoryLimit: t.HasMemoryLimit, LivenessFailedAt: Time(t.LivenessFailedAt), IsOfProxy: t.IsOfProxy,
-			},
-		})
-	}
-	for _, m := range f.Members {
-		e := &m.Exit
-		out.Members = append(out.Members, PodMember{
-			MemberID: m.ID, HasPod: m.HasPod, Pod: m.Pod, FirstSeen: Time(m.FirstSeen), SawJoin: m.SawJoin, LeftAt: Time(m.LeftAt),
-			Exit: PodExit{Cause: string(e.Cause), At: Time(e.At), Pod: e.Pod, Revision: e.Revision, IsOfContainer: e.IsOfContainer},
-		})
-	}
-	return out
-}
-
-// about reverses NewPodFacts. It returns nil if in is nil or invalid.
-func (in *PodFacts) about(group string) *podfacts.Facts {
-	if in == nil {
-		return nil
-	}
-	f := &podfacts.Facts{
-		Group: group, Onset: int64(in.Onset), MayBeCopy: in.MayBeCopy, IsJob: in.IsJob, IsStatefulSet: in.IsStatefulSet,
-		IsScaledByKEDA: in.IsScaledByKEDA, IsSuspended: in.IsSuspended, IsScaledToZero: in.IsScaledToZero, CannotCreatePods: in.CannotCreatePods,
-		FormerReplicas: in.FormerReplicas, Revision: in.Revision, RestorableRevision: in.RestorableRevision, IsPausedByKEDA: in.IsPausedByKEDA,
-	}
-	for _, r := range in.Rollouts {
-		f.Rollouts = append(f.Rollouts, podfacts.Rollout{Revision: r.Revision, At: int64(r.At)})
-	}
-	for _, p := range in.Pods {
-		t := &p.Trouble
-		f.Pods = append(f.Pods, podfacts.Pod{
-			CreatedAt: int64(p.CreatedAt), StartedAt: int64(p.StartedAt), Revision: p.Revision, IsActive: p.IsActive, IsRunning: p.IsRunning,
-			HeldMember: p.HeldMember, Trouble: podfacts.Trouble{
-				Cause: podfacts.Cause(t.Cause), IsOfContainer: t.IsOfContainer, HasRestarted: t.HasRestarted, IsLoop: t.IsLoop,
-				EndedAt: int64(t.EndedAt), WasKilled: t.WasKilled, HasMemoryLimit: t.HasMemoryLimit, LivenessFailedAt: int64(t.LivenessFailedAt),
-				IsOfProxy: t.IsOfProxy,
-			},
-		})
-	}
-	for _, m := range in.Members {
-		e := &m.Exit
-		f.Members = append(f.Members, podfacts.Member{
-			ID: m.MemberID, HasPod: m.HasPod, Pod: m.Pod, FirstSeen: int64(m.FirstSeen), SawJoin: m.SawJoin, LeftAt: int64(m.LeftAt),
-			Exit: podfacts.Exit{Cause: podfacts.Cause(e.Cause), At: int64(e.At), Pod: e.Pod, Revision: e.Revision, IsOfContainer: e.IsOfContainer},
-		})
-	}
-	if !f.IsValid() {
-		return nil
-	}
-	return f
 }

@@ -1,10 +1,6 @@
 package api
 
-import (
-	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/replay/history"
-	"github.com/kraftside/kraftside/kafka"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Polled marks something that was found by comparing two polls rather than read from a log. It happened at an unknown
 // time within the range, and anything that was undone within the range is missing.
@@ -22,20 +18,4 @@ func (p *Polled) SortOffset(logged kafka.Offset) kafka.Offset {
 		return logged
 	}
 	return kafka.PolledOffset(int64(p.Until))
-}
-
-// polledChange returns the time range of a metadata change, or nil if the change was read from the log.
-func polledChange(e *history.Entry) *Polled {
-	if from, until, ok := e.Polled(); ok {
-		return &Polled{Time(from), Time(until)}
-	}
-	return nil
-}
-
-// polledImage returns the time between the last two polls that m is built from, or nil if m is from the log.
-func polledImage(m *image.MetadataImage) *Polled {
-	if at := m.Provenance(); at.Polled() {
-		return &Polled{Time(at.AppendTime), Time(kafka.PollTime(at.Offset))}
-	}
-	return nil
 }

@@ -1,11 +1,6 @@
 package api
 
-import (
-	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/facts/health"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Quorum is the state of the controller quorum.
 type Quorum struct {
@@ -32,32 +27,10 @@ type Voter struct {
 	//   - notFetching: it has not fetched from the leader for 3 s.
 	//   - behind: it fetches, but has not reached the end of the leader's log for 5 s.
 	//   - unknown: it is a dedicated controller, and the quorum cannot be queried.
-	State health.VoterState `json:"state"`
+	State string `json:"state"`
 	// Lag is the number of records by which the voter is behind the leader. It is absent if the quorum cannot be
 	// queried, or the voter has not fetched from the current leader.
 	Lag *int64 `json:"lag,omitempty"`
 	// SinceFetchMs is the time since the voter's last fetch when the quorum was queried, or absent if that is unknown.
 	SinceFetchMs *int64 `json:"sinceFetchMs,omitempty"`
-}
-
-// QuorumOf returns the state of the controller quorum in v.
-func QuorumOf(v *pipeline.View) health.Quorum { return diagnose.QuorumOf(v) }
-
-// newQuorum converts q to its API form. It returns nil if the voters are unknown.
-func newQuorum(q health.Quorum) *Quorum {
-	if len(q.Voters) == 0 {
-		return nil
-	}
-	out := &Quorum{Majority: q.Majority(), Inferred: q.Inferred}
-	for _, v := range q.Voters {
-		voter := Voter{Node: v.ID, Combined: v.Combined, State: v.State}
-		if r := v.Replication; r != nil && r.Lag >= 0 && r.SinceFetch >= 0 {
-			voter.Lag, voter.SinceFetchMs = new(r.Lag), new(r.SinceFetch.Milliseconds())
-		}
-		out.Voters = append(out.Voters, voter)
-		if _, unknown := q.Needs(v.ID); unknown {
-			out.RestartUnknown = append(out.RestartUnknown, v.ID)
-		}
-	}
-	return out
 }

@@ -1,16 +1,6 @@
 package api
 
-import (
-	"cmp"
-	"encoding/hex"
-
-	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/platform/sorting"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/rebalance"
-	"github.com/kraftside/kraftside/topichash"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Rebalances is the rebalance history of one group.
 type Rebalances struct {
@@ -191,7 +181,7 @@ type HashChange struct {
 	// and if the verdict is none.
 	Computed *Hash `json:"computed"`
 	// Verdict is the verdict at the time of the rebalance. It is pending until the causes are final.
-	Verdict topichash.Verdict `json:"verdict"`
+	Verdict string `json:"verdict"`
 	// Reason qualifies the verdict, or is null.
 	Reason *string `json:"reason"`
 }
@@ -226,160 +216,4 @@ type Wait struct {
 	MemberID string `json:"memberId"`
 	// Partitions lists the partitions that the member had yet to revoke.
 	Partitions Assignment `json:"partitions"`
-}
-
-// NewRebalance converts r to its API form, resolving topic names with v.
-func NewRebalance(v *pipeline.View, r *rebalance.Rebalance) Rebalance {
-	n := names{topics: v.Image.Topics()}
-	out := Rebalance{
-		ID: r.ID.String(), Group: r.Group, Type: r.Type.String(), Epoch: r.Epoch, PreviousEpoch: r.PreviousEpoch,
-		ProtocolType: r.ProtocolType,
-		StartedAt:    Time(r.StartedAt), CompletedAt: timeOf(r.CompletedAt),
-		DurationMs: duration(r.StartedAt, r.CompletedAt),
-		TargetAt:   timeOf(r.TargetAt), Settled: r.Settled, Causes: []Cause{}, MoreCauses: r.MoreCauses,
-		Members: []RebalanceMember{}, Moved: r.Moved, Cost: newCost(r), Pauses: n.pauses(r), TraceID: traceID(r.ID),
-		ReplacedLog: r.Replaced, RecordsMissing: r.RecordsMissing, AfterGap: r.AfterGap,
-	}
-	out.Cost.addOffsetEvents(v, r)
-	if r.SupersededBy > 0 {
-		out.SupersededBy = new(r.SupersededBy)
-	}
-	if r.Type == groups.Classic {
-		out.DurationMs = nil // the log records only the end
-		if r.SeenAt > 0 {
-			out.DurationMs, out.DurationPartial = duration(r.SeenAt, r.CompletedAt), r.SeenLate
-		}
-	}
-	if r.RecordsMissing {
-		out.DurationMs = nil
-	}
-	if r.Continues > 0 {
-		out.Continues = new(r.Continues)
-	}
-	for i := range r.Causes {
-		out.Causes = append(out.Causes, cause(&r.Causes[i]))
-	}
-	if h := r.Hash; h != nil {
-		out.Hash = hashChange(r.Settled, h)
-	}
-	for i := range r.Members {
-		out.Members = append(out.Members, n.rebalanceMember(r, &r.Members[i]))
-	}
-	out.nameFormerTopics(v)
-	if n.former = out.distinctFormerTopics(); len(n.former) > 0 {
-		out.Pauses = n.pauses(r)
-		for i := range r.Members {
-			out.Members[i] = n.rebalanceMember(r, &r.Members[i])
-		}
-	}
-	out.markPolled(r)
-	return out
-}
-
-func traceID(id rebalance.ID) *string {
-	if id.ClusterID == "" || id.TopicID.IsZero() {
-		return nil
-	}
-	t := id.TraceID()
-	return new(hex.EncodeToString(t[:]))
-}
-
-// duration returns to - from. It returns nil if there is no end yet, or if the end precedes the start, which happens
-// when the coordinator moves between hosts with skewed clocks.
-func duration(from, to int64) *int64 {
-	if to == 0 || to < from {
-		return nil
-	}
-	return new(to - from)
-}
-
-func cause(c *rebalance.Cause) Cause {
-	out := Cause{
-		Kind: string(c.Kind), Summary: c.Summary, Confidence: string(c.Confidence), Reason: text(c.Reason),
-		Advice: text(c.Advice), MemberID: text(c.Member),
-		Topic: text(c.Topic), Field: text(string(c.Field)), Before: list(c.Before), After: list(c.After),
-		Evidence: evidence(c.Evidence),
-	}
-	if !c.TopicID.IsZero() {
-		out.TopicID = &c.TopicID
-	}
-	if c.Partition >= 0 {
-		out.Partition = &c.Partition
-	}
-	if t := c.Trigger; t != nil {
-		out.Trigger = &Trigger{Kind: string(t.Kind), Summary: t.Summary, Evidence: evidence(t.Evidence)}
-	}
-	return out
-}
-
-func evidence(records []rebalance.Evidence) []Evidence {
-	out := []Evidence{}
-	for _, e := range records {
-		one := Evidence{
-			Log: e.Log, Offset: kafka.LogOffset(e.Offset), Timestamp: timeOf(e.Timestamp), Record: e.Record,
-			Detail: text(e.Detail),
-		}
-		if e.PolledUntil > 0 {
-			one.Polled = &Polled{Time(e.PolledFrom), Time(e.PolledUntil)}
-		}
-		out = append(out, one)
-	}
-	return out
-}
-
-func hashChange(settled bool, h *rebalance.Hash) *HashChange {
-	out := &HashChange{After: Hash(h.After), Verdict: h.Verdict, Reason: text(h.Reason)}
-	if h.HadBefore {
-		out.Before = new(Hash(h.Before))
-	}
-	switch {
-	case !settled:
-		out.Verdict = topichash.Pending
-	case h.Verdict != topichash.None:
-		out.Computed = new(Hash(h.Computed))
-	}
-	return out
-}
-
-func (n names) rebalanceMember(r *rebalance.Rebalance, m *rebalance.Member) RebalanceMember {
-	out := RebalanceMember{
-		MemberID: m.MemberID, InstanceID: text(m.InstanceID), ClientID: m.ClientID, ClientHost: m.ClientHost,
-		WaitedFor: []Wait{}, ReconciledAt: timeOf(m.ReconciledAt), DurationMs: duration(r.StartedAt, m.ReconciledAt),
-	}
-	if r.RecordsMissing {
-		out.DurationMs = nil
-	}
-	if !m.Joined && r.Type != groups.Classic || len(m.Before) > 0 {
-		out.Before = new(n.assignment(m.Before))
-	}
-	if !m.Left && r.TargetAt > 0 {
-		out.After = new(n.assignment(m.After))
-	}
-	for _, w := range m.WaitedFor {
-		out.WaitedFor = append(out.WaitedFor, Wait{MemberID: w.MemberID, Partitions: n.assignment(w.Partitions)})
-	}
-	return out
-}
-
-// JoinRebalances merges the rebalances of several instances, newest first. It keeps the most complete record of each
-// rebalance.
-func JoinRebalances(lists ...[]Rebalance) []Rebalance {
-	byID := make(map[string][]*Rebalance)
-	for _, l := range lists {
-		for i := range l {
-			byID[l[i].ID] = append(byID[l[i].ID], &l[i])
-		}
-	}
-	out := []Rebalance{}
-	for _, records := range byID {
-		out = append(out, *mostComplete(records))
-	}
-	sorting.Func(out, func(a, b Rebalance) int { return NewestFirst(&a, &b) })
-	return withoutRewrites(out)
-}
-
-// NewestFirst is the sort order of rebalance lists. It returns a negative number if a comes first, and 0 for two
-// versions of the same rebalance.
-func NewestFirst(a, b *Rebalance) int {
-	return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.Epoch, a.Epoch), cmp.Compare(b.ID, a.ID))
 }

@@ -1,12 +1,5 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/pipeline"
-)
-
 // Rebalancing is the state of a classic group's rebalance in progress. It comes from the coordinator, because the log
 // does not record it.
 type Rebalancing struct {
@@ -35,26 +28,4 @@ type Client struct {
 	// RebalanceTimeoutMs is how long the member may take to rejoin. Clients that have max.poll.interval.ms send that
 	// value.
 	RebalanceTimeoutMs int32 `json:"rebalanceTimeoutMs,omitempty"`
-}
-
-func rebalancing(g *pipeline.Group) *Rebalancing {
-	if g.Rebalancing == nil {
-		return nil
-	}
-	out := &Rebalancing{
-		Since: Time(g.Rebalancing.Since), SinceIsBound: g.Rebalancing.Late, Joining: []Client{}, WaitedFor: []Client{},
-	}
-	for _, m := range g.Rebalancing.Members {
-		c := Client{
-			MemberID: m.MemberID, InstanceID: text(m.InstanceID), ClientID: m.ClientID, ClientHost: m.ClientHost,
-		}
-		i := slices.IndexFunc(g.Members, func(old *groups.Member) bool { return old.ID == m.MemberID })
-		if i < 0 {
-			out.Joining = append(out.Joining, c)
-			continue
-		}
-		c.RebalanceTimeoutMs = g.Members[i].RebalanceTimeoutMs
-		out.WaitedFor = append(out.WaitedFor, c)
-	}
-	return out
 }

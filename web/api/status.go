@@ -1,18 +1,6 @@
 package api
 
-import (
-	"cmp"
-	"fmt"
-	"slices"
-	"strings"
-	"time"
-
-	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/metadatalog"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/store"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Status is the status of an instance, with a summary of its peers.
 type Status struct {
@@ -128,7 +116,7 @@ type SnapshotProgress struct {
 // Problem is an error that prevents the instance from reading the metadata log.
 type Problem struct {
 	// Kind is the type of problem.
-	Kind metadatalog.ProblemKind `json:"kind"`
+	Kind string `json:"kind"`
 	// Message describes the error.
 	Message string `json:"message"`
 	// Advice says how to fix the problem.
@@ -143,7 +131,7 @@ type Problem struct {
 type GroupsStatus struct {
 	// Scope is local if the instance serves the groups that its local broker coordinates, or all if it serves every
 	// group.
-	Scope pipeline.Scope `json:"scope"`
+	Scope string `json:"scope"`
 	// Source is kafka (fetched from brokers), dir (read from log directories), poll (polled from the coordinators),
 	// recording (the demo) or null.
 	Source *string `json:"source"`
@@ -167,23 +155,6 @@ type StoreStatus struct {
 	Persisting bool `json:"persisting"`
 	// Reason explains why the store is not writing and what to do, or is null.
 	Reason *string `json:"reason"`
-}
-
-// NewStoreStatus converts a store's status to its API form.
-func NewStoreStatus(s store.Status) *StoreStatus {
-	return &StoreStatus{Format: store.Format, Bytes: s.Bytes, Persisting: s.Persisting, Reason: text(s.Reason)}
-}
-
-// NewGroupsStatus returns the status of the __consumer_offsets reader. It leaves Counts unset.
-func NewGroupsStatus(v *pipeline.View, source string, now time.Time) GroupsStatus {
-	s := GroupsStatus{
-		Scope: v.Scope, Source: text(source), Partitions: NewOffsetsPartitions(v, now),
-		Problem: newGroupsProblem(v.Assignment.Problem),
-	}
-	if percent, _ := v.LoadProgress(now); percent < 100 {
-		s.LoadedPercent = &percent
-	}
-	return s
 }
 
 // KafkaStatus describes the cluster according to its metadata.
@@ -238,113 +209,4 @@ func (s *Status) Peer(broker kafka.NodeID, host string) PeerStatus {
 		}
 	}
 	return p
-}
-
-// TakeCluster takes the description of the cluster from fresher, the status of an instance with fresher metadata. It
-// keeps the clock skews in s, which are measured in __consumer_offsets. Both statuses then share their Health.
-func (s *Status) TakeCluster(fresher *Status) {
-	s.takeFindings(fresher)
-	if s.Health != nil && fresher.Health != nil {
-		fresher.Health.ClocksOff = s.Health.ClocksOff
-	}
-	s.Kafka, s.Health, s.MetadataFrom = fresher.Kafka, fresher.Health, cmp.Or(fresher.MetadataFrom, fresher.NodeID)
-}
-
-// AddPeer adds a peer's status, which covers only the groups that the peer is responsible for.
-func (s *Status) AddPeer(other *Status) {
-	s.join(other, func(a, b int) int { return a + b })
-}
-
-// Merge merges another instance's status into s, when both statuses cover the whole cluster. It takes the larger of each
-// pair of counts instead of adding them.
-func (s *Status) Merge(other *Status) {
-	s.join(other, func(a, b int) int { return max(a, b) })
-}
-
-func (s *Status) join(other *Status, counts func(a, b int) int) {
-	s.OpenRebalances = JoinOpen(s.OpenRebalances, other.OpenRebalances)
-	s.NotCurrent = JoinNotCurrent(s.NotCurrent, other.NotCurrent)
-	s.Quarantined = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Quarantined, other.Quarantined))))
-	addAffectedGroups(s.Findings, other.Findings)
-	s.Attention = joinAttention(s.Attention, other.Attention, counts)
-	ignored := slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.IgnoredGroups, other.IgnoredGroups))))
-	s.IgnoredGroups = ignored[:min(len(ignored), maxAttention)]
-	s.Lag = joinLag(s.Lag, other.Lag, counts)
-	s.Busiest = JoinBusiest(s.Busiest, other.Busiest)
-	s.RecentChanges = joinRecentChanges(s.RecentChanges, other.RecentChanges, counts)
-}
-
-// NewMetadataStatus returns the status of v's metadata log reader at the given time.
-func NewMetadataStatus(v *pipeline.View, source string, now time.Time) MetadataStatus {
-	at, progress := v.Image.Provenance(), &v.Metadata
-	leader, _ := v.Leader()
-	current := v.Freshness(now).Metadata() == pipeline.Current
-	if !current && progress.Problem != nil {
-		leader = kafka.NoNode // another controller may have taken over
-	}
-	m := MetadataStatus{
-		Source: text(source), Offset: Offset(at.Offset), HighWatermark: Offset(progress.HighWatermark),
-		Leader: Node(leader),
-	}
-	if progress.Replaying { // the partial image is hidden, but its progress is not
-		m.Offset = Offset(progress.Delivered.Offset - 1)
-	}
-	if at.Epoch >= 0 {
-		m.Epoch = new(at.Epoch)
-	}
-	if m.Polled = polledImage(v.Image); m.Polled == nil && at.AppendTime > 0 {
-		m.WrittenAt = timeOf(at.AppendTime)
-	}
-	if lag, ok := MetadataLag(v, now); ok {
-		m.LagMs = new(lag.Milliseconds())
-	}
-	if !progress.SilentSince.IsZero() && !current {
-		m.SilentSince = timeOf(progress.SilentSince.UnixMilli())
-	}
-	if s := progress.Snapshot; s != nil {
-		m.Snapshot = &SnapshotProgress{ID: s.ID.String(), Bytes: s.Position, Size: s.Size}
-	}
-	if p := progress.Problem; p != nil {
-		m.Problem = &Problem{
-			Kind: p.Kind, Message: withoutAdvice(p.Error(), p.Advice), Advice: p.Advice,
-			Since: timeOf(p.Since.UnixMilli()), Attempts: p.Attempts,
-		}
-	}
-	if v.Refused != nil {
-		m.Refused = new(v.Refused.Error())
-	}
-	return m
-}
-
-// MetadataLag returns 0 if the image includes every record known to be committed, and otherwise the age of the image's
-// last record. It returns false while the lag is unknown.
-func MetadataLag(v *pipeline.View, now time.Time) (time.Duration, bool) {
-	switch v.Metadata.Lag() {
-	case 0: // as of the last high watermark, which may be old itself
-		return 0, v.Freshness(now).Metadata() == pipeline.Current
-	case -1:
-		return 0, false
-	}
-	at := v.Image.Provenance().AppendTime
-	if at <= 0 {
-		return 0, false
-	}
-	return max(0, now.Sub(time.UnixMilli(at))), true
-}
-
-// withoutAdvice strips the trailing advice from a problem's text.
-func withoutAdvice(text, advice string) string { return strings.TrimSuffix(text, "; "+advice) }
-
-// NewKafkaStatus describes the cluster according to m.
-func NewKafkaStatus(m *image.MetadataImage) KafkaStatus {
-	return KafkaStatus{MetadataVersion: text(MetadataVersion(m)), Brokers: m.Cluster().NumBrokers()}
-}
-
-// MetadataVersion returns the name of the finalized metadata.version, its level if it belongs to a later Kafka version,
-// or "" while it is unknown. Confluent Server uses a separate feature, whose levels are reported by number.
-func MetadataVersion(m *image.MetadataImage) string {
-	if level := m.Features().Level(image.ConfluentVersionFeature); level > 0 && m.Features().MetadataVersion() == 0 {
-		return fmt.Sprintf("Confluent's %d", level)
-	}
-	return image.MetadataVersionText(m.Features().MetadataVersion())
 }

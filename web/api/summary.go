@@ -1,11 +1,6 @@
 package api
 
-import (
-	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/topichash"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Summary is a group without its members, compact enough for lists of thousands of groups.
 type Summary struct {
@@ -28,7 +23,7 @@ type Summary struct {
 	// Coordinator is the group's coordinator, or null if there is no known coordinator.
 	Coordinator *kafka.NodeID `json:"coordinator"`
 	// Verdict is the same as [MetadataHash.Verdict].
-	Verdict topichash.Verdict `json:"verdict"`
+	Verdict string `json:"verdict"`
 	// OutdatedTopics is the same as [Group.OutdatedTopics].
 	OutdatedTopics []string `json:"outdatedTopics,omitempty"`
 	// Health is critical or warning if the group has a problem, and unknown if some checks could not run. Otherwise it is
@@ -54,27 +49,4 @@ type Summary struct {
 	ReadAt ReadAt `json:"readAt"`
 	// Polled is the same as [Group.Polled].
 	Polled *GroupPoll `json:"polled,omitempty"`
-}
-
-// NewSummary summarizes g as of v. The lag l may be nil.
-func NewSummary(v *pipeline.View, g *pipeline.Group, l *lag.Group) *Summary {
-	s := &Summary{
-		Group: g.ID, Type: g.Type.String(), Assignor: text(g.Assignor), State: string(g.CurrentState()),
-		Members:     len(g.Members),
-		Coordinator: Node(g.Coordinator), Verdict: g.Answer.Verdict, OutdatedTopics: g.Answer.Outdated,
-		Lag: NewGroupLag(l), ReadAt: readAt(v, g), Polled: newGroupPoll(v, g),
-	}
-	if g.Rebalancing != nil { // g.Members is the last generation
-		s.Members = len(g.Rebalancing.Members)
-	}
-	if g.Classic != nil {
-		s.ProtocolType = g.Classic.ProtocolType
-	}
-	if l != nil {
-		s.TopicLags = make(map[string]Lag)
-		for topic, topicLag := range l.Topics {
-			s.TopicLags[topic] = newLag(&topicLag)
-		}
-	}
-	return s
 }

@@ -1,13 +1,6 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/topichash"
-)
+import "github.com/kraftside/kraftside/kafka"
 
 // Topic is a topic with its partitions, its hashes and the groups that
 // use it.
@@ -89,110 +82,5 @@ type Partition struct {
 	Removing []kafka.NodeID `json:"removingReplicas,omitempty"`
 }
 
-// Topics builds Topic values from one view. It is not safe for concurrent use.
-type Topics struct {
-	view    *pipeline.View
-	racks   *topichash.Racks
-	hasher  *topichash.Hasher
-	scratch []kafka.NodeID
-}
-
-// NewTopics returns a Topics for v.
-func NewTopics(v *pipeline.View) *Topics {
-	return &Topics{view: v, racks: topichash.RacksOf(v.Image.Cluster()), hasher: topichash.NewHasher()}
-}
-
-// Topic describes a topic in the view's image. groups holds the IDs of the subscribing groups.
-func (t *Topics) Topic(topic image.Topic, groups []string) *Topic {
-	out := &Topic{
-		Name:       topic.Name(),
-		TopicID:    topic.ID(),
-		Partitions: make([]Partition, 0, topic.NumPartitions()),
-		Hash: TopicHash{
-			Kafka: t.hash(topichash.Kafka, topic), KIP: t.hash(topichash.KIP, topic), Since: t.hashSince(topic.Name()),
-		},
-		Groups:    list(groups),
-		ChangedAt: t.changedAt(topic.Name()),
-	}
-	for number, p := range topic.Partitions() {
-		out.Partitions = append(out.Partitions, t.partition(number, p))
-	}
-	return out
-}
-
-func (t *Topics) hash(s topichash.Scheme, topic image.Topic) *Hash {
-	h, err := topichash.HashTopic(t.hasher, s, t.racks, topic, &t.scratch)
-	if err != nil { // the partition numbers have a gap, so no coordinator has a hash either
-		return nil
-	}
-	return new(Hash(h))
-}
-
-func (t *Topics) changedAt(topic string) *ChangedAt {
-	at, ok := t.view.TopicTouched(topic)
-	if !ok {
-		return nil
-	}
-	return &ChangedAt{Offset: Offset(at.Offset), Timestamp: timeOf(at.AppendTime)}
-}
-
-func (t *Topics) hashSince(topic string) *HashSince {
-	r, ok := t.view.TopicHashed(topic)
-	if !ok || r.Offset < 0 {
-		return nil
-	}
-	since := &HashSince{Offset: Offset(r.Offset), Timestamp: timeOf(r.Image.AppendTime), Record: text(r.Type)}
-	if r.Image.Polled() && since.Record != nil {
-		since.Record = new("poll")
-	}
-	return since
-}
-
-func (t *Topics) partition(number int32, p *image.Partition) Partition {
-	racks := make([]string, 0, len(p.Replicas))
-	for _, id := range p.Replicas {
-		if rack, ok := t.view.Image.Cluster().Rack(id); ok {
-			racks = append(racks, rack)
-		}
-	}
-	slices.Sort(racks)
-	return Partition{
-		Partition: number, Leader: Node(p.Leader), LeaderEpoch: p.LeaderEpoch,
-		Replicas: nodes(p.Replicas), Isr: nodes(p.Isr), Elr: nodes(p.Elr), Racks: racks,
-		Adding: nodes(p.AddingReplicas), Removing: nodes(p.RemovingReplicas),
-	}
-}
-
-// nodes returns a copy of ids. The partition that owns the original slice is overwritten later.
-func nodes(ids []kafka.NodeID) []kafka.NodeID { return append([]kafka.NodeID{}, ids...) }
-
 // Subscriptions maps each topic to the IDs of the groups that subscribe to it.
 type Subscriptions map[string][]string
-
-// NewSubscriptions returns the subscriptions of the groups that v is responsible for, limited to topic names from first
-// to last inclusive. The IDs are sorted.
-func NewSubscriptions(v *pipeline.View, first, last string) Subscriptions {
-	s := make(Subscriptions)
-	for g := range v.GroupsFrom("") {
-		if !v.Answers(g) {
-			continue
-		}
-		from, _ := slices.BinarySearch(g.SubscribedTopics, first)
-		for _, topic := range g.SubscribedTopics[from:] {
-			if topic > last {
-				break
-			}
-			s[topic] = append(s[topic], g.ID)
-		}
-	}
-	return s
-}
-
-// Add merges in another instance's subscriptions.
-func (s Subscriptions) Add(others Subscriptions) {
-	for topic, ids := range others {
-		all := append(s[topic], ids...)
-		slices.Sort(all)
-		s[topic] = slices.Compact(all)
-	}
-}

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"encoding"
@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/whatif"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // TestTypeScript checks the web UI's types against this package, so that changing a field breaks the UI build. Like
@@ -23,8 +24,8 @@ import (
 func TestTypeScript(t *testing.T) {
 	all := declarations{}
 	for _, v := range []any{
-		Report{}, LagHistory{}, Status{}, Timeline{}, Explanation{}, Groups[Summary]{}, TopicList[Topic]{}, OneTopic{}, BrokerList{}, Whatif[Prediction]{}, whatif.Change{}, Error{},
-		Coverage{}, IncidentList{}, SubjectDiagnosis{},
+		api.Report{}, api.LagHistory{}, api.Status{}, api.Timeline{}, api.Explanation{}, api.Groups[api.Summary]{}, api.TopicList[api.Topic]{}, api.OneTopic{}, api.BrokerList{}, api.Whatif[api.Prediction]{}, whatif.Change{}, api.Error{},
+		api.Coverage{}, api.IncidentList{}, api.SubjectDiagnosis{},
 	} {
 		all.typeOf(reflect.TypeOf(v))
 	}

@@ -1,13 +1,5 @@
 package api
 
-import (
-	"slices"
-
-	"github.com/kraftside/kraftside/internal/platform/sorting"
-	"github.com/kraftside/kraftside/internal/whatif"
-	"github.com/kraftside/kraftside/pipeline"
-)
-
 // Whatif is the response of /v1/whatif.
 //
 // P is either Prediction or its encoded form.
@@ -58,7 +50,7 @@ type Prediction struct {
 	//     group, it depends on the clients.
 	//   - atNextEvent: later, when a subscribed topic's metadata changes or the coordinator moves.
 	//   - no: the group will not rebalance, although that might be expected; see [Prediction.Why].
-	Bump whatif.Bump `json:"bump"`
+	Bump string `json:"bump"`
 	// Bumps is the predicted number of rebalances, including a rebalance at the next event.
 	Bumps Bumps `json:"bumps"`
 	// Ends is true if the plan makes a Kafka Streams application stop with an exception. [Prediction.Why] then starts
@@ -109,18 +101,6 @@ type Move struct {
 	To string `json:"to"`
 }
 
-func newMoves(m *whatif.Moves) *Moves {
-	if m == nil {
-		return nil
-	}
-	out := &Moves{Partitions: m.Partitions, Moved: m.Moved, Gone: m.Gone, StoppedMembers: m.Stopped, Exact: m.Exact,
-		List: []Move{}}
-	for _, one := range m.List {
-		out.List = append(out.List, Move{one.Topic, one.Partition, one.From.ID, one.To.ID})
-	}
-	return out
-}
-
 // Bumps is the predicted range for the number of epoch bumps of a group.
 type Bumps struct {
 	// Min is the lowest possible number of epoch bumps.
@@ -145,47 +125,4 @@ type PredictedOutcome struct {
 	After *Hash `json:"after"`
 	// Reason explains why the hash cannot be predicted, or is null.
 	Reason *string `json:"reason"`
-}
-
-// NewPrediction converts p, the prediction for group g of view v, to its API form.
-func NewPrediction(v *pipeline.View, g *pipeline.Group, p *whatif.Prediction) *Prediction {
-	out := &Prediction{
-		Group: g.ID, Type: g.Type.String(), Members: len(g.Members), Bump: p.Bump, Bumps: Bumps{p.Min, p.Max},
-		Ends: p.Ends, Advice: text(p.Advice), Moves: newMoves(p.Moves),
-		Steps: []PredictedBump{}, Why: list(p.Why),
-		Final:  PredictedOutcome{Before: (*Hash)(p.Before), After: (*Hash)(p.After), Reason: text(p.Reason)},
-		ReadAt: readAt(v, g),
-	}
-	for _, s := range p.Steps {
-		out.Steps = append(out.Steps, PredictedBump{After: s.After, Hash: (*Hash)(s.Hash)})
-	}
-	return out
-}
-
-// NewExamined counts the groups that v serves, per __consumer_offsets partition.
-func NewExamined(v *pipeline.View) []Examined {
-	counts := make(map[int32]int)
-	for g := range v.GroupsFrom("") {
-		if v.Answers(g) {
-			counts[g.Partition]++
-		}
-	}
-	out := []Examined{}
-	for partition, n := range counts {
-		out = append(out, Examined{partition, n})
-	}
-	return JoinExamined(out)
-}
-
-// JoinExamined merges lists into one list, sorted by partition. If a partition appears more than once, as it can while
-// its coordinator moves, the largest count is used.
-func JoinExamined(lists ...[]Examined) []Examined {
-	all := slices.Concat(lists...)
-	sorting.Func(all, func(a, b Examined) int {
-		if a.OffsetsPartition != b.OffsetsPartition {
-			return int(a.OffsetsPartition - b.OffsetsPartition)
-		}
-		return b.Groups - a.Groups
-	})
-	return list(slices.CompactFunc(all, func(a, b Examined) bool { return a.OffsetsPartition == b.OffsetsPartition }))
 }

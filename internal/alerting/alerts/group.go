@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
@@ -136,7 +138,7 @@ func (o *Observation) costlyEpisode(group string) *api.Episode {
 	}
 	recorded := *o.view
 	recorded.BrokerLog = nil // a line can be forged, so it must not lengthen a pause into a notification
-	for _, e := range api.NewGroupEpisodes(&recorded, group) {
+	for _, e := range convert.GroupEpisodes(&recorded, group) {
 		if e.CompletedAt == nil || e.Cost == nil || e.Cost.LongestMs <= o.Config.Pause.Milliseconds() {
 			continue
 		}
@@ -172,7 +174,7 @@ func (o *Observation) pauseAlert(g *pipeline.Group, e *api.Episode) notify.Alert
 		Explain: explainGroup(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
 	}
 	a.Labels = o.GroupRules().For(g.ID).Labels
-	headline := api.EpisodeHeadline(humanize.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, api.NewGroup(o.view, g), false)
+	headline := describe.EpisodeHeadline(humanize.Clock{Now: o.now, Zone: time.UTC}, g.ID, e, convert.Group(o.view, g), false)
 	a.Answer.Add(shortanswer.Remark, shortanswer.Essential, headline)
 	if e.Advice != nil {
 		a.Answer.Add(shortanswer.Next, shortanswer.Essential, *e.Advice)
@@ -250,14 +252,14 @@ func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify
 func tell(a *notify.Alert, i *incident.Incident) {
 	f := &i.Peak
 	a.Incident, a.Outcome, a.CurrentKind, a.Confidence, a.Place = i.ID, string(i.Outcome), f.Kind, f.Confidence, f.Place
-	ended := api.NewIncident(i, time.Time{})
+	ended := convert.Incident(i, time.Time{})
 	parts := f.Parts
 	if parts == nil {
-		parts = shortanswer.LegacyParts(shortanswer.Answer(ended.Answer()))
+		parts = shortanswer.LegacyParts(shortanswer.Answer(describe.IncidentAnswer(&ended)))
 	}
 	a.Answer, a.Explain, a.ManualURL = slices.Clone(parts.Only(shortanswer.Suspect, shortanswer.Why)), "", diagnose.Kind(f.Kind).ManualURL()
 	a.ExplainsMore = false
-	a.Answer.Add(shortanswer.What, shortanswer.Essential, ended.Story()+describePeak(&i.Impact))
+	a.Answer.Add(shortanswer.What, shortanswer.Essential, describe.Story(&ended)+describePeak(&i.Impact))
 	a.Answer.Add(shortanswer.Remark, shortanswer.Essential, describeOutcome(&ended))
 	a.Answer.Add(shortanswer.Next, shortanswer.Essential, "For a report, run:")
 	a.Answer.Add(shortanswer.Command, shortanswer.Essential, "kraftside report "+i.About().Arguments()+" --incident "+i.ID)
@@ -272,7 +274,7 @@ func describeOutcome(i *api.Incident) string {
 	case incident.Unknown:
 		return "It can no longer be checked, and may continue."
 	}
-	return "It did not recover" + i.OutcomeText() + "."
+	return "It did not recover" + describe.OutcomeText(i) + "."
 }
 
 // describePeak returns the end of a sentence with an incident's worst figures, or "".
@@ -318,11 +320,11 @@ func (o *Observation) diagnose(ctx context.Context, group string) (d *api.Diagno
 	}
 	d = new(api.Diagnosis)
 	if g, exists := o.view.Group(group); exists {
-		d = api.NewDiagnosis(o.checker.Check(g))
+		d = convert.Diagnosis(o.checker.Check(g))
 	}
 	for _, i := range o.view.Incidents.Of(group) {
 		if i.IsOpen() {
-			d.OpenIncidents = append(d.OpenIncidents, api.NewIncident(i, o.now))
+			d.OpenIncidents = append(d.OpenIncidents, convert.Incident(i, o.now))
 		}
 	}
 	return d, true, o.freshness.IsCurrent(partition)

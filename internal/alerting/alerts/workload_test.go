@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
@@ -264,7 +265,7 @@ func simulateWorkloads(t *testing.T, all []*workload, duration time.Duration) {
 			o := rules.Observe(ctx, v, "prod", time.Now())
 			n.Update(o.Active, func(a *notify.Alert) notify.Status { return o.Status(ctx, a) })
 			for i := 0; now%time.Minute == 0 && i < len(all); i++ {
-				all[i].watchBaseline(api.NewBaseline(v, all[i].name, time.Now().UnixMilli()), now)
+				all[i].watchBaseline(convert.Baseline(v, all[i].name, time.Now().UnixMilli()), now)
 			}
 			for _, i := range v.Incidents.AllOpen() {
 				if w := byName[i.Group]; now > 8*day && len(w.outages) == 0 {

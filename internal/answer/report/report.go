@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -82,7 +83,7 @@ func (f *Facts) Markdown() (markdown string, diagnosis *api.TextRange) {
 		if !f.IsIncident {
 			w.heading(2, fmt.Sprint("Incident ", n+1))
 		}
-		describe(w, &f.Incidents[n])
+		describeIncident(w, &f.Incidents[n])
 	}
 	f.timeline(w)
 	f.limits(w)
@@ -123,11 +124,11 @@ func (f *Facts) overview(w *writer) {
 		w.item("Incidents", "None is recorded. Stalls and lag are recorded only while kraftside is running.")
 	}
 	if f.Group != nil && len(f.Incidents) == 0 {
-		w.item("Consumer lag", strings.Join(api.DescribeLag(f.Lag, f.Timeline.Since, f.Timeline.Until, stamp), "; "))
+		w.item("Consumer lag", strings.Join(describe.LagHistory(f.Lag, f.Timeline.Since, f.Timeline.Until, stamp), "; "))
 	}
 	for _, o := range f.Timeline.Outages[:min(len(f.Timeline.Outages), maxOutages)] {
 		isDescribed := func(i api.Incident) bool {
-			isAboutIt := i.About() == subject.OfBroker(o.Broker) || i.Finding.Kind == "brokersDown"
+			isAboutIt := subject.OfIncident(&i) == subject.OfBroker(o.Broker) || i.Finding.Kind == "brokersDown"
 			return isAboutIt && i.Overlaps(o.From, *cmp.Or(o.Until, &f.Timeline.Until))
 		}
 		if slices.ContainsFunc(f.Incidents, isDescribed) {
@@ -144,14 +145,14 @@ func (f *Facts) overview(w *writer) {
 	}
 }
 
-func describe(w *writer, i *api.Incident) {
-	answer, course := i.Answer(), "was last seen at "+stamp(int64(i.LastSeen))+"; its end was not observed"
+func describeIncident(w *writer, i *api.Incident) {
+	answer, course := describe.IncidentAnswer(i), "was last seen at "+stamp(int64(i.LastSeen))+"; its end was not observed"
 	if i.Ongoing {
 		course = "is ongoing"
 	} else if i.HasEnded() {
-		course = "ended at " + bounded(*i.End, i.EndIsBound) + i.OutcomeText()
+		course = "ended at " + bounded(*i.End, i.EndIsBound) + describe.OutcomeText(i)
 	}
-	w.item("What happened", fmt.Sprintf("%s. This %s incident began at %s, and %s.", i.Story(), i.Severity, bounded(i.Start, i.StartIsBound), course))
+	w.item("What happened", fmt.Sprintf("%s. This %s incident began at %s, and %s.", describe.Story(i), i.Severity, bounded(i.Start, i.StartIsBound), course))
 	switch {
 	case i.Ongoing: // the story is the finding
 	case answer.Impact != "": // What would repeat the duration
@@ -188,10 +189,10 @@ func isRepaired(i *api.Incident) bool {
 // describeImpact uses only the incident's own figures. The lag around it can be from before or after the outage.
 func describeImpact(i *api.Incident) string {
 	impact := i.Impact
-	if i.Answer().Scope != "" { // the report names them
+	if describe.IncidentAnswer(i).Scope != "" { // the report names them
 		impact.Partitions = 0
 	}
-	switch figures := impact.Describe(); {
+	switch figures := describe.IncidentImpact(&impact); {
 	case i.Subject != nil && impact.Groups > 0:
 		return "It affected at least " + humanize.Count(impact.Groups, "group") + "."
 	case i.Subject != nil && !i.Reconstructed: // the finding counts the partitions

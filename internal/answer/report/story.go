@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -88,7 +89,7 @@ func causeOf(i *api.Incident, changes []event) *event {
 			}
 		}
 	}
-	answer := i.Answer()
+	answer := describe.IncidentAnswer(i)
 	return bestMatch(changes, i.Start-lead, i.Start+slack, strings.Join([]string{answer.What, answer.Where, answer.Why}, " "))
 }
 

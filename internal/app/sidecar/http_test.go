@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/manualurl"
 	"github.com/kraftside/kraftside/test/harness/await"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 func TestTrustLoopback(t *testing.T) {
@@ -43,7 +43,7 @@ func TestManualURL(t *testing.T) {
 		c.ManualURL = test.setting
 		s, err := Start(c, "aaaaaaaaaaaaaaaaaaaaaa", "test", slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
-		converted := api.NewIncident(&incident.Incident{Peak: incident.Finding{Kind: "crashLoop"}}, time.Time{})
+		converted := convert.Incident(&incident.Incident{Peak: incident.Finding{Kind: "crashLoop"}}, time.Time{})
 		ctx, stop := context.WithCancel(t.Context())
 		stop()
 		require.NoError(t, s.Wait(ctx))

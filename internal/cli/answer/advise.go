@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -45,7 +46,7 @@ func (a *Advice) SetFindings(problems []api.GroupFinding) {
 	a.Remedies = slices.DeleteFunc(a.Remedies, func(r api.Remedy) bool {
 		return slices.ContainsFunc(problems, func(p api.GroupFinding) bool {
 			mayBeCause := r.Kind == "slowMembers" && p.Place != string(rootcause.InCluster)
-			return p.Group == r.Group && p.RulesOutTuning() && !mayBeCause
+			return p.Group == r.Group && describe.RulesOutTuning(&p.Finding) && !mayBeCause
 		})
 	})
 }
@@ -89,7 +90,7 @@ func remedyText(t *display.Text, r *api.Remedy) {
 	p := parts{t: t}
 	p.add("Why", evidence)
 	if c := &r.Cost; c.TotalMs > 0 {
-		p.add("Cost", (&api.Cost{Unread: *c}).Describe()+", "+humanize.Millis(c.TotalMs)+" in total across partitions")
+		p.add("Cost", describe.Cost((&api.Cost{Unread: *c}))+", "+humanize.Millis(c.TotalMs)+" in total across partitions")
 	}
 	p.add("Fix", humanize.Escape(r.Do))
 	p.add("Caveat", humanize.Escape(r.Price))

@@ -45,8 +45,10 @@ func TestMeanings(t *testing.T) {
 
 func TestConclusions(t *testing.T) {
 	some := NewScope(&api.Completeness{Missing: []api.Missing{{Broker: 2}}}, false)
-	group := func(v topichash.Verdict) api.Group { return api.Group{MetadataHash: api.MetadataHash{Verdict: v}} }
-	type counts = map[topichash.Verdict]int
+	group := func(v topichash.Verdict) api.Group {
+		return api.Group{MetadataHash: api.MetadataHash{Verdict: string(v)}}
+	}
+	type counts = map[string]int
 	for want, v := range map[string]*Verify{
 		"all 21 hashes match": NewVerify(nil, counts{"match": 21}, Scope{}),
 		"all 21 hashes in this partial result match; 2 groups have no hash": NewVerify(nil, counts{"match": 21, "none": 2, "drift": 7}, some),
@@ -95,10 +97,10 @@ func troubled() *Status {
 			Source: new("dir"), Offset: new(kafka.Offset(4)), BrokerAppliedOffset: new(kafka.Offset(3)),
 			Snapshot: &api.SnapshotProgress{ID: "4-1", Bytes: 1 << 20, Size: 1 << 21},
 		},
-		Groups: api.GroupsStatus{Scope: pipeline.Local, Partitions: []api.OffsetsPartition{
+		Groups: api.GroupsStatus{Scope: string(pipeline.Local), Partitions: []api.OffsetsPartition{
 			{Role: api.RoleAnswers, Loading: true, Percent: new(40), RemainingMs: new(int64(1000)), Problem: problem},
 			{Role: api.RoleFollows, Loading: true},
-		}, Counts: api.Counts{States: map[string]int{"Odd\x1b": 1, "Stable": 2}, Verdicts: map[topichash.Verdict]int{"drift": 1}}},
+		}, Counts: api.Counts{States: map[string]int{"Odd\x1b": 1, "Stable": 2}, Verdicts: map[string]int{"drift": 1}}},
 		Store: &api.StoreStatus{Reason: new("the disk is full")},
 		Kafka: api.KafkaStatus{Brokers: 3},
 		Peers: []api.PeerStatus{{Broker: kafka.NoNode, Host: "h", Ready: true}, {Broker: 2, Ready: false, Loading: []int32{1}, Answers: []int32{1, 2}}},

@@ -3,6 +3,8 @@ package answer
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
@@ -15,14 +17,14 @@ const maxLogLines = 5
 // brokerLog prints the lines that the rebalances do not account for or, without a log, whether one would help.
 func (e *Explanation) brokerLog(t *display.Text) {
 	if e.BrokerLog == nil {
-		if api.NeedsBrokerLog(e.Rebalances, e.Diagnosis) {
+		if convert.NeedsBrokerLog(e.Rebalances, e.Diagnosis) {
 			t.Printf("\n%s\n", t.Dim(wording.SuggestBrokerLog))
 		}
 		return
 	}
 	events := e.BrokerLog.Events
 	if !t.Wide {
-		events = slices.DeleteFunc(slices.Clone(events), func(line api.LogEvent) bool { return !line.AddsTo(e.Rebalances) })
+		events = slices.DeleteFunc(slices.Clone(events), func(line api.LogEvent) bool { return !describe.AddsTo(&line, e.Rebalances) })
 		events = events[:min(len(events), maxLogLines)]
 	}
 	if len(e.BrokerLog.Events) == 0 && e.Past == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -161,7 +162,7 @@ func TestByCauseLosesNothing(t *testing.T) {
 		places, last := map[string]int{}, kafka.Offset(1000)
 		changeOf := map[kafka.Offset]int{}
 		place := func(n int, part []api.Rebalance) {
-			require.True(t, slices.IsSortedFunc(part, func(a, b api.Rebalance) int { return api.NewestFirst(&a, &b) }))
+			require.True(t, slices.IsSortedFunc(part, func(a, b api.Rebalance) int { return merge.NewestFirst(&a, &b) }))
 			for i := range part {
 				require.NotContains(t, places, part[i].ID)
 				places[part[i].ID] = n

@@ -15,7 +15,7 @@ import (
 func TestClocksThatDiffer(t *testing.T) {
 	const hour = 3_600_000
 	s := NewStatus(&api.Status{
-		Groups: api.GroupsStatus{Scope: pipeline.All},
+		Groups: api.GroupsStatus{Scope: string(pipeline.All)},
 		Health: &api.Health{
 			BrokersDown: []api.BrokerDown{{Broker: 1, Since: new(api.Time(2 * hour))}, {Broker: 2, Since: new(api.Time(hour / 2))}},
 			ClocksOff:   []api.ClockOff{{Broker: 3, BehindMs: 3 * hour}, {Broker: 4, BehindMs: -61_000}},

@@ -3,6 +3,7 @@ package answer
 import (
 	"fmt"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
@@ -48,7 +49,7 @@ func episode(t *display.Text, e *api.Episode, word string) {
 		rows = append(rows, []string{epochText(word, s.Epoch), t.Format(int64(s.StartedAt)), stepText(t, s)})
 	}
 	t.Table("  ", rows)
-	if text := e.Cost.Describe(); text != "" {
+	if text := describe.Cost(e.Cost); text != "" {
 		t.Printf("  cost   %s\n", text)
 	}
 	if e.Advice != nil {

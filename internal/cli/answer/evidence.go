@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -124,7 +125,7 @@ func (p *parts) describeOther(f *api.Finding) string {
 
 // addHabits adds what is normal for the group, and what the group rules expect of it.
 func (p *parts) addHabits(g *api.Group) {
-	lines := g.Describe(p.t)
+	lines := describe.Group(g, p.t)
 	// The restarts of a crash loop look like the runs of a job, so they distort the habit.
 	isInCrashLoop := g.Diagnosis != nil && slices.ContainsFunc(g.Diagnosis.Findings, func(f api.Finding) bool { return f.Kind == "crashLoop" })
 	if lines.Usually != "" && !isInCrashLoop && !p.hasSaid("It usually ") { // a finding quotes the habit that matters
@@ -158,9 +159,9 @@ func (e *Explanation) earlierIncidents(t *display.Text) (lines []string) {
 		if i.Ongoing {
 			continue
 		}
-		line := timeOfDay(t, i.Start) + ": " + i.Story() + "."
+		line := timeOfDay(t, i.Start) + ": " + describe.Story(i) + "."
 		if i.Cause != "" {
-			line = shortanswer.Join(line, humanize.Escape(i.Answer().Why))
+			line = shortanswer.Join(line, humanize.Escape(describe.IncidentAnswer(i).Why))
 		}
 		lines = append(lines, line)
 	}

@@ -3,6 +3,8 @@ package answer
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -51,7 +53,7 @@ func partitionEvidence(t *display.Text, g *api.Group, lead *api.Finding) {
 		}
 		t.Printf("  and %s: kraftside groups %s\n", which, humanize.ShellWord(g.Group))
 	}
-	for _, note := range g.Describe(t).PartitionNotes {
+	for _, note := range describe.Group(g, t).PartitionNotes {
 		t.Printf("  %s\n", note)
 	}
 }
@@ -63,7 +65,7 @@ func comparedPartitions(all []api.PartitionLag, lead *api.Finding) (shown []api.
 		return all, 0
 	}
 	var affected, others []api.PartitionLag
-	byLag := func(p, q api.PartitionLag) int { return api.OlderFirst(&p.Lag, &q.Lag) }
+	byLag := func(p, q api.PartitionLag) int { return merge.OlderFirst(&p.Lag, &q.Lag) }
 	for _, p := range slices.SortedStableFunc(slices.Values(all), byLag) {
 		if lead != nil && slices.Contains(lead.Partitions[p.Topic], p.Partition) {
 			affected = append(affected, p)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/cli/workload"
 	"github.com/kraftside/kraftside/internal/logs/applog"
 	"github.com/kraftside/kraftside/internal/text/display"
@@ -64,7 +65,7 @@ type Explanation struct {
 func (e *Explanation) SetGroup(g *api.Group) {
 	if e.Now = g; g != nil {
 		e.Diagnosis, e.Labels = g.Diagnosis, g.Labels
-		e.Diagnosis.OmitTuningAdvice(e.Episodes, e.Rebalances)
+		describe.OmitTuningAdvice(e.Diagnosis, e.Episodes, e.Rebalances)
 	}
 }
 
@@ -147,15 +148,15 @@ func (e *Explanation) present(t *display.Text) {
 	if len(e.Episodes) > 0 { // sidecars of an earlier release do not report episodes
 		newest = &e.Episodes[0]
 	}
-	summarize := api.Headline
+	summarize := describe.Headline
 	if e.Selected && newest != nil {
-		summarize = api.EpisodeHeadline
+		summarize = describe.EpisodeHeadline
 	}
 	line := summarize(t.Clock, e.Group, newest, e.Now, e.Unanswered)
 	if e.concernInLog() != "" && e.Answer != nil { // that headline may call the group healthy
 		line = e.Answer.What
 	}
-	if line = api.WithRecentIncident(line, t.Clock, e.Incidents); line != "" {
+	if line = describe.WithRecentIncident(line, t.Clock, e.Incidents); line != "" {
 		t.Printf("%s\n\n", line)
 	}
 	if e.Now != nil {
@@ -165,7 +166,7 @@ func (e *Explanation) present(t *display.Text) {
 			found.add("labels", labelsText(e.Labels))
 		}
 		found.add("rules", ruleLines(e.Now)...)
-		t.Fit("  ", append(found, findingRows(e.Now.Describe(t).Findings)...))
+		t.Fit("  ", append(found, findingRows(describe.Group(e.Now, t).Findings)...))
 	} else if e.Unanswered {
 		t.Printf("%s   current state not known\n", t.Bold(humanize.Name(e.Group)))
 	} else {
@@ -281,7 +282,7 @@ func (r *rows) add(label string, lines ...string) {
 
 func rebalanceFacts(t *display.Text, r *api.Rebalance) [][]string {
 	var out rows
-	lines := r.Describe(t)
+	lines := describe.Rebalance(r, t)
 	out.add("waiting", lines.Waiting...)
 	if !r.Settled {
 		out.add("why", t.Yellow("not known yet: waiting for the metadata log"))
@@ -442,10 +443,10 @@ func hashText(h *api.HashChange) string {
 		return text
 	case *h.Computed == h.After:
 		return text + " (verified)"
-	case *h.Computed == 0 && h.Verdict == topichash.Unknown: // the metadata has none of the topics
+	case *h.Computed == 0 && h.Verdict == string(topichash.Unknown): // the metadata has none of the topics
 		return text + " (not verified)"
 	}
-	text += fmt.Sprintf(" (kraftside computes %s: %s", number(h.Computed), humanize.Name(string(h.Verdict)))
+	text += fmt.Sprintf(" (kraftside computes %s: %s", number(h.Computed), humanize.Name(h.Verdict))
 	if h.Reason != nil {
 		text += ", " + humanize.Name(*h.Reason)
 	}

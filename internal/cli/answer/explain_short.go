@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -18,7 +19,7 @@ const maxWaiting = 2
 
 // SetAnswer selects the short answer from the rest of the explanation.
 func (e *Explanation) SetAnswer(clock humanize.Clock) {
-	e.Answer = api.NewAnswer(clock, &api.AnswerFacts{
+	e.Answer = describe.Answer(clock, &describe.AnswerFacts{
 		Group: e.Group, Now: e.Now, Unanswered: e.Unanswered, Rebalances: e.Rebalances, Episodes: e.Episodes, Incidents: e.Incidents,
 		Gaps: e.Gaps,
 	})
@@ -41,7 +42,7 @@ var shortenings = []func(a, short *api.Answer){
 
 // short prints the answer on one screen.
 func (e *Explanation) short(t *display.Text) {
-	a, short, screen := *e.Answer, e.Answer.Shorter(), t.Blank()
+	a, short, screen := *e.Answer, describe.Shorter(e.Answer), t.Blank()
 	if e.Workload != nil {
 		names := e.Workload.Names()
 		short.Where, short.Why = names.Replace(short.Where), names.Replace(short.Why)
@@ -105,7 +106,7 @@ func (e *Explanation) printParts(t *display.Text, a *api.Answer) {
 		p.add("Why", strings.TrimSpace(r.Why+" "+r.Trigger))
 		p.add("Cost", r.Cost)
 		if len(e.Rebalances) > 0 {
-			waiting := e.Rebalances[0].Describe(t).Waiting
+			waiting := describe.Rebalance(&e.Rebalances[0], t).Waiting
 			p.add("Waits", waiting[:min(len(waiting), maxWaiting)]...)
 		}
 		p.add("Fix", r.Advice)

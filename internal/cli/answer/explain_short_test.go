@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -29,7 +30,7 @@ func TestSparkline(t *testing.T) {
 
 func TestLongAnswerFitsTheScreenAndKeepsItsCommand(t *testing.T) {
 	long, command := strings.Repeat("word ", 40)+"end.", "kafka-acls.sh"+strings.Repeat(" --flag", 30)
-	a := api.NewAnswer(humanize.Clock{}, &api.AnswerFacts{Now: &api.Group{Diagnosis: &api.Diagnosis{Findings: []api.Finding{{
+	a := describe.Answer(humanize.Clock{}, &describe.AnswerFacts{Now: &api.Group{Diagnosis: &api.Diagnosis{Findings: []api.Finding{{
 		Severity: "critical",
 		Answer:   &api.FindingAnswer{What: long, Where: "In the cluster. " + long, Why: "Because. " + long, Next: "Restore it.", Command: command},
 		Parts: []api.AnswerPart{

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -77,7 +79,7 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 			text += " " + t.Dim("["+labelsText(shown[i].Labels)+"]")
 		}
 		rows = append(rows, []string{bySeverity(t, humanize.Name(f.Severity), f), text})
-		if why := f.WhyNotSent(); why != "" {
+		if why := describe.WhyNotSent(f); why != "" {
 			rows = append(rows, []string{"", "not sent: " + why})
 		}
 		var others []string
@@ -136,7 +138,7 @@ func (a *Status) ignored(t *display.Text) {
 
 // unlistedText counts the groups that need attention after the first listed ones, and says how to list them.
 func unlistedText(a *api.Attention, listed int) string {
-	critical, warning := a.Unlisted(listed)
+	critical, warning := merge.Unlisted(a, listed)
 	more := a.Count - listed
 	var counts, severities []string
 	if critical > 0 {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
@@ -29,7 +30,7 @@ func (a *Groups) Details(t *display.Text) {
 
 // facts prints the parts that describe g, between its answer and its tables.
 func (a *Groups) facts(t *display.Text, g *api.Group) {
-	lines, p := g.Describe(t), parts{t: t}
+	lines, p := describe.Group(g, t), parts{t: t}
 	p.addFindings(g)
 	p.add("Group", strings.Join(headCells(t, g), "; "))
 	p.add("", ofType(g))

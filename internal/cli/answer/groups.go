@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/topichash"
@@ -63,7 +65,7 @@ func (a *Groups) columns(t *display.Text) []groupColumn {
 		{"EPOCH", t.Wide, func(g *api.Group) string { return knownNumber(g, g.Epoch) }},
 		{"COORDINATOR", t.Wide, func(g *api.Group) string { return broker(g.Coordinator) }},
 		{"VERDICT", t.Wide, func(g *api.Group) string { return verdictCell(t, &g.MetadataHash) }},
-		{"VERDICT", !t.Wide && a.ShowsVerdict, func(g *api.Group) string { return humanize.Name(string(g.MetadataHash.Verdict)) }},
+		{"VERDICT", !t.Wide && a.ShowsVerdict, func(g *api.Group) string { return humanize.Name(g.MetadataHash.Verdict) }},
 		{"STORED", t.Wide, func(g *api.Group) string { return number(g.MetadataHash.Stored) }},
 		{"COMPUTED", t.Wide, func(g *api.Group) string { return number(g.MetadataHash.Computed) }},
 		{"PARTITION", t.Wide, func(g *api.Group) string { return knownNumber(g, g.OffsetsPartition) }},
@@ -74,7 +76,7 @@ func (a *Groups) columns(t *display.Text) []groupColumn {
 
 // healthCell returns the only cell that is colored without -o wide, so that a stalled group does not look green.
 func healthCell(t *display.Text, g *api.Group) string {
-	health := humanize.Name(g.Health())
+	health := humanize.Name(describe.Health(g))
 	if health == "healthy" {
 		return t.Green(health)
 	}
@@ -100,7 +102,7 @@ var healthOrder = []string{"critical", "warning", "info", "unknown", "healthy", 
 func (a *Groups) SortBySeverity() {
 	a.SortByLag()
 	slices.SortStableFunc(a.Groups, func(g, h api.Group) int {
-		return slices.Index(healthOrder, g.Health()) - slices.Index(healthOrder, h.Health())
+		return slices.Index(healthOrder, describe.Health(&g)) - slices.Index(healthOrder, describe.Health(&h))
 	})
 }
 
@@ -112,10 +114,10 @@ func (a *Groups) SortByLag() {
 		}
 		return &g.Lag.Lag
 	}
-	slices.SortStableFunc(a.Groups, func(g, h api.Group) int { return api.OlderFirst(lagOf(&g), lagOf(&h)) })
+	slices.SortStableFunc(a.Groups, func(g, h api.Group) int { return merge.OlderFirst(lagOf(&g), lagOf(&h)) })
 	for i := range a.Groups {
 		if l := a.Groups[i].Lag; l != nil {
-			slices.SortStableFunc(l.Partitions, func(p, q api.PartitionLag) int { return api.OlderFirst(&p.Lag, &q.Lag) })
+			slices.SortStableFunc(l.Partitions, func(p, q api.PartitionLag) int { return merge.OlderFirst(&p.Lag, &q.Lag) })
 		}
 	}
 }
@@ -141,7 +143,7 @@ func state(t *display.Text, s string) string {
 // verdictCell returns the table cell for a hash verdict, with the verdict's reason or the time since which it has
 // applied.
 func verdictCell(t *display.Text, h *api.MetadataHash) string {
-	text := t.Verdict(string(h.Verdict))
+	text := t.Verdict(h.Verdict)
 	switch {
 	case h.Reason != nil:
 		return text + " (" + humanize.Escape(*h.Reason) + ")"

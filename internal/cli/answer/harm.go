@@ -68,11 +68,11 @@ func (w *Whatif) harmInFull(t *display.Text) {
 	}
 	for i := range w.Outages {
 		o := &w.Outages[i]
-		affected = append(affected, []string{humanize.Name(string(o.Kind)), partitionsByTopicText(t, &o.Partitions)})
+		affected = append(affected, []string{humanize.Name(o.Kind), partitionsByTopicText(t, &o.Partitions)})
 	}
 	for i := range w.DurabilityLosses {
 		l := &w.DurabilityLosses[i]
-		affected = append(affected, []string{humanize.Name(string(l.Kind)), partitionsByTopicText(t, &l.Partitions)})
+		affected = append(affected, []string{humanize.Name(l.Kind), partitionsByTopicText(t, &l.Partitions)})
 	}
 	if stopped != nil {
 		t.Printf("\n%s\n", t.Bold("Applications that shut down"))

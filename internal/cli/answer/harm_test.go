@@ -14,7 +14,7 @@ import (
 func TestOutageCountsGroupsOnlyIfAllAreKnown(t *testing.T) {
 	summarize := func(c api.Completeness) *Whatif {
 		outage := api.Outage{
-			Kind:       whatif.NoCoordinator,
+			Kind:       string(whatif.NoCoordinator),
 			Partitions: api.PartitionCount{Count: 2, First: []api.NamedPartition{{Partition: 0}, {Partition: 1}}},
 		}
 		return NewWhatif(&api.Whatif[api.Prediction]{

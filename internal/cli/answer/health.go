@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/display"
@@ -38,7 +39,7 @@ func (a *Status) faults(t *display.Text) {
 		if why == shortanswer.UnknownCause || slices.ContainsFunc(f.Parts, isGuess) {
 			why = ""
 		}
-		for _, text := range []string{shortanswer.Join(effects, f.AffectedGroups.Describe()), why, f.Answer.Next} {
+		for _, text := range []string{shortanswer.Join(effects, describe.AffectedGroups(f.AffectedGroups)), why, f.Answer.Next} {
 			if text != "" {
 				rows = append(rows, []string{"", humanize.Escape(text)})
 			}

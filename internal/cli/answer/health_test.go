@@ -17,7 +17,7 @@ func TestHealthProblems(t *testing.T) {
 		return &api.PartitionCount{Count: count, First: []api.NamedPartition{{Topic: kafka.OffsetsTopic, Partition: 7}}}
 	}
 	mixed := func(second health.VoterState) []api.Voter {
-		return []api.Voter{{Node: 1, State: health.VoterUp}, {Node: 2, State: second}, {Node: 9, State: health.VoterUnknown}}
+		return []api.Voter{{Node: 1, State: string(health.VoterUp)}, {Node: 2, State: string(second)}, {Node: 9, State: string(health.VoterUnknown)}}
 	}
 	for want, h := range map[string]api.Health{
 		"critical __consumer_offsets-7 is below min.insync.replicas Writes with acks=all fail on 1 partition. Some groups cannot commit offsets.": {

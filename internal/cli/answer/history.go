@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -74,9 +76,9 @@ func compareEvents(a, b Event) int {
 	}
 	switch {
 	case a.Change != nil && b.Change != nil:
-		return api.CompareChanges(b.Change, a.Change)
+		return merge.CompareChanges(b.Change, a.Change)
 	case a.Rebalance != nil && b.Rebalance != nil:
-		return -api.NewestFirst(a.Rebalance, b.Rebalance)
+		return -merge.NewestFirst(a.Rebalance, b.Rebalance)
 	case a.Change != nil:
 		return -1
 	}
@@ -235,7 +237,7 @@ func rebalanceLine(t *display.Text, r *api.Rebalance) {
 			beneath(t, r.StartedAt, "  triggered when "+humanize.Escape(c.Trigger.Summary))
 		}
 	}
-	if text := r.Cost.Describe(); text != "" {
+	if text := describe.Cost(r.Cost); text != "" {
 		beneath(t, r.StartedAt, text)
 	}
 }

@@ -5,7 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -35,9 +38,9 @@ func NewIncidentList(incidents []api.Incident, period string, s Scope) *Incident
 		}
 		return n
 	}
-	slices.SortFunc(incidents, func(a, b api.Incident) int { return cmp.Or(rank(&a)-rank(&b), api.CompareIncidents(&a, &b)) })
+	slices.SortFunc(incidents, func(a, b api.Incident) int { return cmp.Or(rank(&a)-rank(&b), merge.CompareIncidents(&a, &b)) })
 	list := &IncidentList{all: incidents, Scope: s, Period: period}
-	list.Incidents, list.ClusterIncidents = api.SplitIncidents(incidents)
+	list.Incidents, list.ClusterIncidents = merge.SplitIncidents(incidents)
 	return list
 }
 
@@ -54,7 +57,7 @@ func (a *IncidentList) Text(t *display.Text) {
 		head[0] = "SUBJECT"
 	}
 	if !t.Wide {
-		shown = api.WithoutEffects(shown)
+		shown = merge.WithoutEffects(shown)
 	} else {
 		head = append(head, "ID", "SUMMARY")
 	}
@@ -66,7 +69,7 @@ func (a *IncidentList) Text(t *display.Text) {
 			began = "by " + began
 		}
 		row := []string{
-			i.About().String(), t.Severity(humanize.Name(i.Severity), i.Severity == "critical", true), began,
+			subject.OfIncident(i).String(), t.Severity(humanize.Name(i.Severity), i.Severity == "critical", true), began,
 			durationCell(i), kindText(i.Finding.Kind),
 		}
 		if i.Impact.Groups > 0 {
@@ -78,7 +81,7 @@ func (a *IncidentList) Text(t *display.Text) {
 		}
 		if t.Wide {
 			summary := humanize.Escape(i.Finding.Summary)
-			if impact := i.Impact.Describe(); impact != "" {
+			if impact := describe.IncidentImpact(&i.Impact); impact != "" {
 				summary += " (impact: " + impact + ")"
 			}
 			row = append(row, humanize.Name(i.ID), summary)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -22,7 +24,7 @@ func (e *Explanation) incidents(t *display.Text) {
 		// A flapping warning must not hide last night's outage.
 		slices.SortStableFunc(shown, func(a, b api.Incident) int { return cmp.Compare(importance(&b), importance(&a)) })
 		shown = shown[:maxIncidents]
-		slices.SortFunc(shown, func(a, b api.Incident) int { return api.CompareIncidents(&a, &b) })
+		slices.SortFunc(shown, func(a, b api.Incident) int { return merge.CompareIncidents(&a, &b) })
 	}
 	for at := range shown {
 		i := &shown[at]
@@ -52,7 +54,7 @@ func incidentTitle(t *display.Text, i *api.Incident) string {
 // incidentPeriod returns an incident's start and its duration.
 func incidentPeriod(t *display.Text, i *api.Incident) string {
 	text := "began " + boundTime(t, i.Start, i.StartIsBound)
-	switch elapsed, lasted := t.Elapsed(int64(i.Start)), i.Lasted(); {
+	switch elapsed, lasted := t.Elapsed(int64(i.Start)), describe.Lasted(i); {
 	case i.Ongoing && (elapsed == "" || lasted == ""):
 		return text + "   ongoing"
 	case i.Ongoing && i.StartIsBound:
@@ -106,12 +108,12 @@ func (e *Explanation) incidentFacts(t *display.Text, i *api.Incident) (out rows)
 		}
 		out.add("phases", lines...)
 	}
-	if text := i.Impact.Describe(); text != "" {
+	if text := describe.IncidentImpact(&i.Impact); text != "" {
 		out.add("impact", text)
 	}
 	switch {
 	case i.HasEnded():
-		out.add("ended", withAge(t, boundTime(t, *i.End, i.EndIsBound), *i.End)+i.OutcomeText())
+		out.add("ended", withAge(t, boundTime(t, *i.End, i.EndIsBound), *i.End)+describe.OutcomeText(i))
 	case !i.Ongoing:
 		out.add("last seen", withAge(t, t.Format(int64(i.LastSeen)), i.LastSeen)+"; "+endUnknown)
 	}
@@ -184,7 +186,7 @@ func (h *History) repeatsOffsetEvent(i *api.Incident) bool {
 // incidentLines prints the timeline entry for the start or the end of an incident.
 func incidentLines(t *display.Text, e *Event) {
 	i := e.incident
-	what, detail := "", i.Impact.Describe()
+	what, detail := "", describe.IncidentImpact(&i.Impact)
 	switch {
 	case i.HasEnded() && *i.End <= i.Start:
 		what, detail = tense(i.StartIsBound, "occurred", "had occurred"), humanize.Escape(i.Finding.Summary)
@@ -196,7 +198,7 @@ func incidentLines(t *display.Text, e *Event) {
 	case !i.HasEnded():
 		what = "was last seen; " + endUnknown
 	default:
-		what = tense(i.EndIsBound, "ended", "had ended") + i.Ending()
+		what = tense(i.EndIsBound, "ended", "had ended") + describe.Ending(i)
 	}
 	line(t, e.At, "incident", fmt.Sprintf("%s  %s %s", t.Bold(humanize.Name(i.Group)), incidentTitle(t, i), what))
 	if detail != "" {

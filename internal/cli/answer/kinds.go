@@ -4,8 +4,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/internal/text/humanize"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // kindNames holds the names of the finding kinds whose identifiers do not read well as words.
@@ -42,7 +42,7 @@ func identifierText(identifier string) string {
 
 // KindOf returns the kind of finding that the output prints as text, or text itself if there is none.
 func KindOf(text string) string {
-	for _, kind := range api.FindingKinds() {
+	for _, kind := range groupfilter.FindingKinds() {
 		if strings.EqualFold(kindText(kind), strings.TrimSpace(text)) {
 			return kind
 		}

@@ -5,11 +5,11 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/kraftside/kraftside/web/api"
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 )
 
 func TestKindsAreWords(t *testing.T) {
-	for _, kind := range api.FindingKinds() {
+	for _, kind := range groupfilter.FindingKinds() {
 		assert.NotRegexp(t, `[a-z][A-Z]`, kindText(kind))
 		assert.Equal(t, kind, KindOf(kindText(kind)))
 	}

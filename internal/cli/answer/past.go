@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -50,7 +51,7 @@ func (e *Explanation) past(t *display.Text) {
 	}
 	headline(t, story.state, shortanswer.Join(logEnd, story.what))
 	out := parts{t: t}
-	out.add("Lag", api.DescribeLag(p.Lag, p.Since, p.Until, t.Second)...)
+	out.add("Lag", describe.LagHistory(p.Lag, p.Since, p.Until, t.Second)...)
 	out.add("Then", story.phase)
 	if r := e.Workload; i != nil && r != nil && r.Cause != nil { // the incident was diagnosed without the pods
 		out.add("Where", "In the application: "+r.Title()+".")
@@ -63,7 +64,7 @@ func (e *Explanation) past(t *display.Text) {
 		return
 	}
 	p.answered = i.ID
-	a := i.Answer()
+	a := describe.IncidentAnswer(i)
 	out.add("Peak", humanize.Escape(a.What)+".")
 	out.add("Where", humanize.Escape(a.Where))
 	out.add("Why", humanize.Escape(a.Why))

@@ -55,10 +55,10 @@ func voterLagRows(h *api.Health, wide bool) [][]string {
 		if v.Lag != nil {
 			text = fmt.Sprint("lag ", *v.Lag)
 		}
-		if v.SinceFetchMs != nil && v.State != health.VoterUp {
+		if v.SinceFetchMs != nil && v.State != string(health.VoterUp) {
 			text += fmt.Sprintf(" (last fetch %s ago)", humanize.Millis(*v.SinceFetchMs))
 		}
-		state := cmp.Or(voterStates[v.State], humanize.Escape(string(v.State)))
+		state := cmp.Or(voterStates[health.VoterState(v.State)], humanize.Escape(v.State))
 		parts = append(parts, fmt.Sprintf("node %d %s, %s", v.Node, state, text))
 	}
 	return [][]string{{"quorum", strings.Join(parts, "; ")}}
@@ -77,7 +77,7 @@ func checkVotersText(voters []kafka.NodeID) string {
 
 func votersIn(q *api.Quorum, state health.VoterState) (ids []kafka.NodeID) {
 	for _, v := range q.Voters {
-		if v.State == state {
+		if v.State == string(state) {
 			ids = append(ids, v.Node)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/web/api"
@@ -21,7 +22,7 @@ func (e *Explanation) sparkline(t *display.Text, a *api.Answer) string {
 	if e.omitsLagOf(a.Kind) {
 		return ""
 	}
-	peaks := e.Now.Lag.PeaksPerMinute(e.Now.Lag.History)
+	peaks := describe.PeaksPerMinute(e.Now.Lag, e.Now.Lag.History)
 	highest := slices.Max(peaks)
 	if len(peaks) < minSparkBars || highest <= 0 {
 		return ""

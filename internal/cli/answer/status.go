@@ -9,9 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -173,7 +176,7 @@ func (a *Status) doubt() string {
 	switch {
 	case a.Access != nil && len(a.Access.Hidden) > 0:
 		return "ACLs may hide " + humanize.Escape(humanize.And(a.Access.Hidden))
-	case a.TotalCounts().Groups == 0:
+	case merge.TotalCounts(a.Status).Groups == 0:
 		return ""
 	case a.Lag == nil: // a stall shows only in the lag
 		return "consumer lag is not known"
@@ -196,7 +199,7 @@ func mayBeStalled(g api.LaggingGroup) bool {
 
 // calmText summarizes a complete status that shows no problem.
 func (a *Status) calmText() string {
-	groups := humanize.Count(a.TotalCounts().Groups, "group")
+	groups := humanize.Count(merge.TotalCounts(a.Status).Groups, "group")
 	if doubt := a.doubt(); doubt != "" {
 		return "no problem found in " + groups + ", but " + doubt
 	}
@@ -324,7 +327,7 @@ func (a *Status) lastKnown(t *display.Text) {
 	for at := range min(len(a.LastKnownIncidents), humanize.MaxListed) {
 		i := &a.LastKnownIncidents[at]
 		seen := "since " + t.Minute(int64(i.Start)) + ", last seen " + t.Ago(int64(i.LastSeen))
-		rows = append(rows, []string{humanize.Name(i.Finding.Severity), t.Bold(i.About().String()), kindText(i.Finding.Kind), seen})
+		rows = append(rows, []string{humanize.Name(i.Finding.Severity), t.Bold(subject.OfIncident(i).String()), kindText(i.Finding.Kind), seen})
 	}
 	if rows == nil {
 		return
@@ -337,7 +340,7 @@ func (a *Status) lastKnown(t *display.Text) {
 // recentlyEnded prints the critical incidents that ended in the last hour, latest start first.
 func (a *Status) recentlyEnded(t *display.Text) {
 	const maxEnded = 3
-	all := api.WithoutEffects(slices.Concat(a.EndedClusterIncidents, a.EndedIncidents))
+	all := merge.WithoutEffects(slices.Concat(a.EndedClusterIncidents, a.EndedIncidents))
 	if len(all) == 0 {
 		return
 	}
@@ -350,7 +353,7 @@ func (a *Status) recentlyEnded(t *display.Text) {
 		if i.EndIsBound {
 			ended += " or earlier"
 		}
-		rows = append(rows, []string{t.Bold(i.About().String()), kindText(i.Finding.Kind), ended + i.Ending()})
+		rows = append(rows, []string{t.Bold(subject.OfIncident(i).String()), kindText(i.Finding.Kind), ended + describe.Ending(i)})
 	}
 	t.Fit("  ", rows)
 	if more := len(all) - maxEnded; more > 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/topichash"
@@ -15,7 +16,7 @@ const lastKnown = " (last known)"
 
 // groupRows returns the table rows that count the groups by state and, with -o wide or if a hash has drifted, by hash verdict.
 func (a *Status) groupRows(t *display.Text) [][]string {
-	counts, current := a.TotalCounts(), len(a.scope().NotCurrent) == 0
+	counts, current := merge.TotalCounts(a.Status), len(a.scope().NotCurrent) == 0
 	partial := slices.ContainsFunc(a.Missing, func(m api.Missing) bool { return !m.Covered })
 	switch {
 	case counts.Groups == 0 && !current:
@@ -30,7 +31,7 @@ func (a *Status) groupRows(t *display.Text) [][]string {
 	if partial {
 		states += "; others may exist"
 	}
-	if !t.Wide && counts.Verdicts[topichash.Drift] == 0 {
+	if !t.Wide && counts.Verdicts[string(topichash.Drift)] == 0 {
 		return [][]string{{"groups", states}}
 	}
 	if a.unread() {
@@ -57,10 +58,10 @@ func statesText(t *display.Text, counts map[string]int) string {
 }
 
 // verdictsText formats the number of groups with each hash verdict, worst verdict first.
-func verdictsText(t *display.Text, counts map[topichash.Verdict]int) string {
+func verdictsText(t *display.Text, counts map[string]int) string {
 	var parts []string
 	for _, v := range severity {
-		if n := counts[v]; n > 0 {
+		if n := counts[string(v)]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, t.Verdict(string(v))))
 		}
 	}

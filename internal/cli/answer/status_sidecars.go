@@ -24,7 +24,7 @@ func (a *Status) isImpaired() bool {
 }
 
 // all reports whether the queried sidecar serves every group.
-func (a *Status) all() bool { return a.Groups.Scope == pipeline.All }
+func (a *Status) all() bool { return a.Groups.Scope == string(pipeline.All) }
 
 func (a *Status) instancesLabel() string {
 	if a.all() {

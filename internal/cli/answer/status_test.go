@@ -10,7 +10,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -18,8 +17,8 @@ func healthyStatus() *api.Status {
 	return &api.Status{
 		Ready: true, Health: &api.Health{}, Access: &api.Access{Level: "full"}, Lag: &api.LagStatus{},
 		Metadata: api.MetadataStatus{Offset: new(kafka.Offset(4))},
-		Groups: api.GroupsStatus{Scope: pipeline.All, Counts: api.Counts{
-			Groups: 2, States: map[string]int{"Stable": 2}, Verdicts: map[topichash.Verdict]int{"match": 2},
+		Groups: api.GroupsStatus{Scope: string(pipeline.All), Counts: api.Counts{
+			Groups: 2, States: map[string]int{"Stable": 2}, Verdicts: map[string]int{"match": 2},
 		}},
 	}
 }

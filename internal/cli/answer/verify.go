@@ -26,15 +26,15 @@ type Verify struct {
 // NewVerify returns the output of `verify`, given the groups whose hashes do not match and the number of groups with
 // each verdict. groups and counts may have been fetched at different times, so the counts of mismatching verdicts are
 // recomputed from groups.
-func NewVerify(groups []api.Group, counts map[topichash.Verdict]int, s Scope) *Verify {
+func NewVerify(groups []api.Group, counts map[string]int, s Scope) *Verify {
 	v := &Verify{Groups: groups, Verdicts: make(map[topichash.Verdict]int), Scope: s}
 	for _, agrees := range []topichash.Verdict{topichash.Match, topichash.None} {
-		if n := counts[agrees]; n > 0 {
+		if n := counts[string(agrees)]; n > 0 {
 			v.Verdicts[agrees] = n
 		}
 	}
 	for i := range groups {
-		v.Verdicts[groups[i].MetadataHash.Verdict]++
+		v.Verdicts[topichash.Verdict(groups[i].MetadataHash.Verdict)]++
 	}
 	return v
 }
@@ -57,7 +57,7 @@ func (v *Verify) Text(t *display.Text) {
 	}
 	slices.SortStableFunc(groups, func(a, b *api.Group) int {
 		return cmp.Or(
-			cmp.Compare(slices.Index(severity, a.MetadataHash.Verdict), slices.Index(severity, b.MetadataHash.Verdict)),
+			cmp.Compare(slices.Index(severity, topichash.Verdict(a.MetadataHash.Verdict)), slices.Index(severity, topichash.Verdict(b.MetadataHash.Verdict))),
 			strings.Compare(reason(a), reason(b)),
 		)
 	})
@@ -82,8 +82,8 @@ func reason(g *api.Group) string {
 // section prints one section of the verify output, for groups that share a hash verdict and reason.
 func section(t *display.Text, groups []*api.Group) {
 	h := &groups[0].MetadataHash
-	words := wording.ExplainVerdict(string(h.Verdict), *cmp.Or(h.Reason, new("")), "one of the group's topics")
-	meaning := t.Verdict(string(h.Verdict)) + ": " + words.Meaning + "."
+	words := wording.ExplainVerdict(h.Verdict, *cmp.Or(h.Reason, new("")), "one of the group's topics")
+	meaning := t.Verdict(h.Verdict) + ": " + words.Meaning + "."
 	t.Printf("\n")
 	t.Sentence("", shortanswer.Join(meaning, humanize.Sentence(words.Next), humanize.Sentence(words.Remedy)), 0)
 	head := []string{"GROUP", "TYPE", "COORDINATOR", "EPOCH", "STORED", "COMPUTED"}

@@ -46,14 +46,14 @@ func NewWhatif(a *api.Whatif[api.Prediction], files bool) *Whatif {
 }
 
 func (w *Whatif) bumps() bool {
-	return slices.ContainsFunc(w.Groups, func(p api.Prediction) bool { return p.Bump != whatif.No })
+	return slices.ContainsFunc(w.Groups, func(p api.Prediction) bool { return p.Bump != string(whatif.No) })
 }
 
 // of returns the groups whose predicted outcome equals the bump argument, excluding Kafka Streams applications that
 // will shut down.
 func (w *Whatif) of(bump whatif.Bump) (groups []*api.Prediction) {
 	for i := range w.Groups {
-		if w.Groups[i].Bump == bump && !w.Groups[i].Ends {
+		if w.Groups[i].Bump == string(bump) && !w.Groups[i].Ends {
 			groups = append(groups, &w.Groups[i])
 		}
 	}
@@ -245,11 +245,11 @@ func outcomeText(p *api.Prediction) string {
 		return movesText(p)
 	}
 	switch f := &p.Final; {
-	case p.Bump == whatif.No, p.Type == "classic": // a classic group has no hash
+	case p.Bump == string(whatif.No), p.Type == "classic": // a classic group has no hash
 		return "-"
 	case f.After == nil && f.Before == nil:
 		return "final hash not known"
-	case f.After == nil && (p.Bump == whatif.Certain || p.Bump == whatif.Likely):
+	case f.After == nil && (p.Bump == string(whatif.Certain) || p.Bump == string(whatif.Likely)):
 		return "hash changes, value not known yet"
 	case f.After == nil:
 		return "hash may change"

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -18,7 +19,7 @@ func (c *Client) Changes(ctx context.Context, since time.Time, topic string) (*a
 	if topic != "" {
 		q.Set("topic", topic)
 	}
-	l, err := fetch(ctx, c, "/changes", q, nil, api.CompareChanges, joinedChange)
+	l, err := fetch(ctx, c, "/changes", q, nil, merge.CompareChanges, joinedChange)
 	if err != nil {
 		return nil, err
 	}
@@ -26,5 +27,5 @@ func (c *Client) Changes(ctx context.Context, since time.Time, topic string) (*a
 }
 
 func joinedChange(a, b *api.Change) api.Change {
-	return api.JoinChanges([]api.Change{*a}, []api.Change{*b})[0]
+	return merge.Changes([]api.Change{*a}, []api.Change{*b})[0]
 }

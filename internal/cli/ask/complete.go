@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -38,7 +39,7 @@ func (c *Client) complete(ctx context.Context, all []*api.Completeness) (out api
 				out.Loading = append(out.Loading, l)
 			}
 		}
-		out.NotCurrent = api.JoinNotCurrent(out.NotCurrent,
+		out.NotCurrent = merge.NotCurrent(out.NotCurrent,
 			slices.DeleteFunc(slices.Clone(one.NotCurrent), func(n api.NotCurrent) bool {
 				return isCovered(all, n.Partitions)
 			}))

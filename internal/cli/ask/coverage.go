@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/url"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -25,5 +26,5 @@ func (c *Client) Coverage(ctx context.Context, group string) (*api.Coverage, err
 	case err != nil:
 		return nil, err
 	}
-	return api.JoinCoverage(parts...), nil
+	return merge.Coverage(parts...), nil
 }

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -15,7 +16,7 @@ type Query struct{ Verdict, Type, State, Match, Severity, Kind, Label, Topic str
 
 // Groups returns the groups that match q, sorted by ID. All pages are fetched, so the result's Next field is not set.
 func (c *Client) Groups(ctx context.Context, q Query) (*api.Groups[api.Group], error) {
-	selector, err := api.ParseSelector(q.Severity, q.Kind, q.Label)
+	selector, err := groupfilter.ParseSelector(q.Severity, q.Kind, q.Label)
 	if err != nil {
 		return nil, err
 	}

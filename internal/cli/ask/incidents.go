@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -41,22 +42,22 @@ func (which Incidents) query() url.Values {
 // IncidentList returns the selected incidents, newest first, and what is missing from them. Unlike Incidents, it fails if no
 // sidecar is recent enough to record incidents.
 func (c *Client) IncidentList(ctx context.Context, which Incidents) (*api.IncidentList, error) {
-	l, err := fetch(ctx, c, "/incidents", which.query(), nil, api.CompareIncidents, func(a, b *api.Incident) api.Incident {
-		return api.JoinIncidents([]api.Incident{*a, *b})[0]
+	l, err := fetch(ctx, c, "/incidents", which.query(), nil, merge.CompareIncidents, func(a, b *api.Incident) api.Incident {
+		return merge.Incidents([]api.Incident{*a, *b})[0]
 	})
 	if isNotFound(err) {
 		return nil, cli.Errorf(cli.Failed, "this instance's version does not record incidents; upgrade it")
 	} else if err != nil {
 		return nil, err
 	}
-	return &api.IncidentList{Incidents: api.JoinIncidents(l.items), Completeness: l.Completeness}, nil
+	return &api.IncidentList{Incidents: merge.Incidents(l.items), Completeness: l.Completeness}, nil
 }
 
 // Incidents returns the selected incidents, newest first. They supplement another result, which reports any missing
 // sidecars.
 func (c *Client) Incidents(ctx context.Context, which Incidents) ([]api.Incident, error) {
 	lists, _, err := split(each(ctx, c, func(ctx context.Context, s *server) ([]api.Incident, error) {
-		l, err := pages(ctx, c, s, "/incidents", which.query(), nil, api.CompareIncidents)
+		l, err := pages(ctx, c, s, "/incidents", which.query(), nil, merge.CompareIncidents)
 		switch {
 		case isNotFound(err): // earlier releases lack the route, and record no incidents
 			return nil, nil
@@ -66,5 +67,5 @@ func (c *Client) Incidents(ctx context.Context, which Incidents) ([]api.Incident
 		return l.items, nil
 	}))
 	// Records of one incident can come from several servers, and from several pages.
-	return api.JoinIncidents(lists...), err
+	return merge.Incidents(lists...), err
 }

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/whatif/safety"
 	"github.com/kraftside/kraftside/web/api"
@@ -85,7 +86,7 @@ func pages[E any](
 			return nil, cli.Errorf(cli.Failed, "query %s for %s: %w", s, path[1:], err)
 		}
 		all.items = append(all.items, items...)
-		all.examined = api.JoinExamined(all.examined, p.Examined)
+		all.examined = merge.Examined(all.examined, p.Examined)
 		all.harm, all.deleted = p.Harm, p.DeletedTopics
 		if all.join(&p.Completeness, first); first {
 			all.safety, all.copying = p.Safety, p.Copying
@@ -122,7 +123,7 @@ func (l *list[E]) join(p *api.Completeness, first bool) {
 	l.Missing = slices.CompactFunc(l.Missing, func(a, b api.Missing) bool {
 		return a.Broker == b.Broker && a.Host == b.Host
 	})
-	l.NotCurrent = api.JoinNotCurrent(l.NotCurrent, p.NotCurrent)
+	l.NotCurrent = merge.NotCurrent(l.NotCurrent, p.NotCurrent)
 	l.Loading = slices.Concat(l.Loading, p.Loading)
 	slices.SortStableFunc(l.Loading, func(a, b api.Loading) int { return cmp.Compare(a.Partition, b.Partition) })
 	l.Loading = slices.CompactFunc(l.Loading, func(a, b api.Loading) bool { return a.Partition == b.Partition })
@@ -159,11 +160,11 @@ func mergeResults[E any](
 		for i, l := range lists {
 			lacking[i] = &l.Completeness
 		}
-		out = &list[E]{items: merge(lists, o, pick), deleted: out.deleted, Completeness: c.complete(ctx, lacking)}
+		out = &list[E]{items: mergePages(lists, o, pick), deleted: out.deleted, Completeness: c.complete(ctx, lacking)}
 		outdated := false
 		for _, l := range lists {
-			out.examined = api.JoinExamined(out.examined, l.examined)
-			out.deleted = api.JoinDeletedTopics(out.deleted, l.deleted)
+			out.examined = merge.Examined(out.examined, l.examined)
+			out.deleted = merge.DeletedTopics(out.deleted, l.deleted)
 			if safety.Prefer(out.safety, l.safety) != out.safety {
 				out.safety, out.copying = l.safety, l.copying
 			}
@@ -179,8 +180,8 @@ func mergeResults[E any](
 	return out, nil
 }
 
-// merge merges several lists in order o. If an element appears in more than one list, pick chooses the version to keep.
-func merge[E any](lists []*list[E], o order[E], pick func(a, b *E) E) []E {
+// mergePages merges several lists in order o. If an element appears in more than one list, pick chooses the version to keep.
+func mergePages[E any](lists []*list[E], o order[E], pick func(a, b *E) E) []E {
 	all, merged := []E{}, []E{}
 	for _, l := range lists {
 		all = append(all, l.items...)

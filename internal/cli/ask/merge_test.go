@@ -97,7 +97,7 @@ func TestSeveralServers(t *testing.T) {
 	predicted, err := c.Whatif(t.Context(), []whatif.Change{{Kind: whatif.DeleteTopic, Topic: "t"}})
 	require.NoError(t, err)
 	require.Len(t, predicted.Groups, 2)
-	require.Equal(t, whatif.Certain, predicted.Groups[0].Bump, "the more recent version wins")
+	require.Equal(t, whatif.Certain, whatif.Bump(predicted.Groups[0].Bump), "the more recent version wins")
 	require.Equal(t, []api.Examined{{OffsetsPartition: 0, Groups: 4}, {OffsetsPartition: 1, Groups: 2}},
 		predicted.Examined)
 

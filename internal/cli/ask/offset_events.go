@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -23,16 +24,16 @@ func (c *Client) OffsetEvents(ctx context.Context, since time.Time, group, topic
 	if topic != "" {
 		q.Set("topic", topic)
 	}
-	l, err := fetch(ctx, c, "/offset-events", q, nil, api.CompareOffsetEvents, joinedOffsetEvent)
+	l, err := fetch(ctx, c, "/offset-events", q, nil, merge.CompareOffsetEvents, joinedOffsetEvent)
 	switch {
 	case cli.ExitCode(err) == cli.NotFound: // earlier releases lack the route, and record no such events
 		return new(api.OffsetEventList), nil
 	case err != nil:
 		return nil, err
 	}
-	return &api.OffsetEventList{OffsetEvents: api.WithoutFragments(l.items), Completeness: l.Completeness}, nil
+	return &api.OffsetEventList{OffsetEvents: merge.WithoutFragments(l.items), Completeness: l.Completeness}, nil
 }
 
 func joinedOffsetEvent(a, b *api.OffsetEvent) api.OffsetEvent {
-	return api.JoinOffsetEvents([]api.OffsetEvent{*a, *b})[0]
+	return merge.OffsetEvents([]api.OffsetEvent{*a, *b})[0]
 }

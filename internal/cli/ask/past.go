@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/web/api"
@@ -46,7 +47,7 @@ func (c *Client) Lag(ctx context.Context, which Past) ([]api.LagSpan, error) {
 		}
 		return nil, nil
 	}))
-	return api.JoinLagSpans(lists...), err
+	return merge.LagSpans(lists...), err
 }
 
 // Rates returns a group's traffic during about the last hour, oldest first, from the server that has measured the most of it.

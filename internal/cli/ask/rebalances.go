@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -40,7 +41,7 @@ func (c *Client) Rebalances(ctx context.Context, group string, which Rebalances)
 	if err != nil {
 		return nil, err
 	}
-	out := api.MergeRebalances(group, answers, func(list []api.Rebalance) []api.Rebalance {
+	out := merge.Histories(group, answers, func(list []api.Rebalance) []api.Rebalance {
 		if which.Last > 0 {
 			return list[:min(len(list), which.Last)]
 		}
@@ -64,7 +65,7 @@ func (c *Client) AllRebalances(ctx context.Context, since time.Time) (*api.Rebal
 	if !since.IsZero() {
 		q.Set("since", since.UTC().Format(time.RFC3339Nano))
 	}
-	l, err := fetch(ctx, c, "/rebalances", q, nil, api.NewestFirst, moreCompleteRebalance)
+	l, err := fetch(ctx, c, "/rebalances", q, nil, merge.NewestFirst, moreCompleteRebalance)
 	if err != nil {
 		return nil, err
 	}
@@ -73,5 +74,5 @@ func (c *Client) AllRebalances(ctx context.Context, since time.Time) (*api.Rebal
 
 // moreCompleteRebalance returns the more complete of two versions of the same rebalance.
 func moreCompleteRebalance(a, b *api.Rebalance) api.Rebalance {
-	return api.JoinRebalances([]api.Rebalance{*a}, []api.Rebalance{*b})[0]
+	return merge.Rebalances([]api.Rebalance{*a}, []api.Rebalance{*b})[0]
 }

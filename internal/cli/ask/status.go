@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -30,11 +31,11 @@ func (c *Client) Status(ctx context.Context) (*api.Status, error) {
 	for _, other := range all[1:] {
 		if other.metadata().Fresher(freshest.metadata()) && other.Health != nil {
 			freshest = other
-			status.TakeCluster(&other.Status)
+			merge.TakeCluster(&status, &other.Status)
 		}
 		status.Peers = append(status.Peers, other.Peer(other.broker(), other.host))
 		status.Peers = append(status.Peers, other.Peers...)
-		status.Merge(&other.Status)
+		merge.Status(&status, &other.Status)
 	}
 	status.Peers = distinct(status.Peers, all[0].broker())
 	status.Missing = slices.DeleteFunc(status.Missing, func(m api.Missing) bool {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/internal/whatif/safety"
@@ -22,7 +24,7 @@ func (c *Client) Whatif(ctx context.Context, changes []whatif.Change) (*api.What
 	if err != nil {
 		return nil, err
 	}
-	deleted := api.JoinDeletedTopics(api.NewDeletedTopics(changes), l.deleted)
+	deleted := merge.DeletedTopics(convert.DeletedTopics(changes), l.deleted)
 	out := &api.Whatif[api.Prediction]{
 		Safety: l.safety, Copying: l.copying, Groups: l.items, Examined: l.examined, Harm: l.harm, DeletedTopics: deleted,
 		Completeness: l.Completeness,

@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/cli/ask"
@@ -93,10 +94,10 @@ func diagnoseAgain(ctx context.Context, a *openSource, e *answer.Explanation, lo
 	var client *api.ClientFacts
 	var pods *api.PodFacts
 	if logs != nil {
-		client = api.NewClientFacts(&logs.Facts)
+		client = convert.ClientFacts(&logs.Facts)
 	}
 	if w != nil && w.Onset != 0 && w.Facts().IsValid() {
-		pods = api.NewPodFacts(w.Facts())
+		pods = convert.PodFacts(w.Facts())
 	}
 	if e.Now == nil || client == nil && pods == nil {
 		return nil

@@ -124,7 +124,7 @@ func hashesOf(t *testing.T, o outcome) map[string]hash {
 	for _, g := range a.Groups {
 		h := g.MetadataHash
 		require.NotNil(t, h.Stored, g.Group)
-		all[g.Group] = hash{fmt.Sprint(*h.Stored), fmt.Sprint(*h.Computed), h.Verdict}
+		all[g.Group] = hash{fmt.Sprint(*h.Stored), fmt.Sprint(*h.Computed), topichash.Verdict(h.Verdict)}
 	}
 	return all
 }
@@ -162,7 +162,7 @@ func settled(o outcome, want topichash.Verdict) bool {
 		return false
 	}
 	for _, g := range a.Groups {
-		if g.MetadataHash.Verdict != want || g.State != "Stable" {
+		if g.MetadataHash.Verdict != string(want) || g.State != "Stable" {
 			return false
 		}
 	}

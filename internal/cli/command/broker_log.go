@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/ask"
 	"github.com/kraftside/kraftside/internal/logs/serverlog"
@@ -57,7 +58,7 @@ func (b *brokerLogFlags) apply(c *cobra.Command, a *openSource, group string) (e
 		return cli.Errorf(cli.BadUsage, "explain: %w", err)
 	}
 	a.notes = append(a.notes, notes...)
-	return a.UseBrokerLog(api.BrokerLogOf(events))
+	return a.UseBrokerLog(convert.BrokerLogOf(events))
 }
 
 // alignedRebalances is how many of a group's rebalances are compared with a log to find its time zone.

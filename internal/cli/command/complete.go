@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/internal/cli/ask"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/text/display"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // Shell completion for a flag is chosen by its value placeholder in the help text: FILE completes file names, and TIME
@@ -24,8 +24,8 @@ import (
 // lists maps the value placeholder of each flag that takes a comma-separated list to the items that the list may
 // contain.
 var lists = map[string][]string{
-	"VERDICTS": api.Verdicts(), "TYPES": api.Types(), "STATES": api.States(), "SEVERITIES": api.Severities(),
-	"KINDS": api.FindingKinds(),
+	"VERDICTS": groupfilter.Verdicts(), "TYPES": groupfilter.Types(), "STATES": groupfilter.States(), "SEVERITIES": groupfilter.Severities(),
+	"KINDS": groupfilter.FindingKinds(),
 }
 
 // completeFlags registers completion for the flags of c and its subcommands.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/cli/ask"
@@ -50,7 +51,7 @@ func (f *explainFlags) explainPast(ctx context.Context, out *display.Output, a *
 		Incidents:  slices.DeleteFunc(incidents, func(i api.Incident) bool { return !i.Overlaps(from, to) }),
 		Rebalances: slices.DeleteFunc(got.Rebalances, func(r api.Rebalance) bool { return r.StartedAt < from || r.StartedAt > to }),
 	}
-	e.Episodes, e.Gaps = api.EpisodesOf(e.Rebalances, got.Episodes), api.FindGaps(e.Rebalances)
+	e.Episodes, e.Gaps = merge.EpisodesOf(e.Rebalances, got.Episodes), merge.FindGaps(e.Rebalances)
 	if got.BrokerLog != nil {
 		events := slices.DeleteFunc(got.BrokerLog.Events, func(l api.LogEvent) bool { return l.At < from || l.At > to })
 		e.BrokerLog = &api.BrokerLog{Events: events}

@@ -14,6 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/internal/serve/web"
@@ -37,9 +39,9 @@ func follow(t *testing.T, p *simPlan) *follower {
 	f.run(func() {})
 	f.Finish()
 	for id, r := range states {
-		f.rebalances, f.ids[id.String()] = append(f.rebalances, api.NewRebalance(f.View(), r)), id
+		f.rebalances, f.ids[id.String()] = append(f.rebalances, convert.Rebalance(f.View(), r)), id
 	}
-	f.rebalances = api.JoinRebalances(f.rebalances)
+	f.rebalances = merge.Rebalances(f.rebalances)
 	return f
 }
 
@@ -90,7 +92,7 @@ func TestGapsAbsentFromCompleteLogs(t *testing.T) {
 	require.NotEmpty(t, files)
 	for _, file := range append(sampling.Pick(files, files[:1]), sixGroupsRecording, "testdata/reports.zip") {
 		f := follow(t, fullPlan(readRecording(t, file), 0))
-		assert.Empty(t, api.FindGaps(f.rebalances), file)
+		assert.Empty(t, merge.FindGaps(f.rebalances), file)
 		server := f.serve(t)
 		for group := range f.byGroup() {
 			var got api.Rebalances
@@ -120,7 +122,7 @@ func TestGapsAfterCompaction(t *testing.T) {
 				got := poor.byGroup()[group]
 				require.Equal(t, []api.Gap{
 					{Group: group, Type: list[0].Type, FromEpoch: list[0].Epoch + 1, ToEpoch: list[2].Epoch - 1},
-				}, api.FindGaps(api.JoinRebalances(got)))
+				}, merge.FindGaps(merge.Rebalances(got)))
 				spanning := got[1]
 				require.Equal(t, list[2].ID, spanning.ID)
 				assert.True(t, spanning.RecordsMissing)
@@ -128,7 +130,7 @@ func TestGapsAfterCompaction(t *testing.T) {
 				assert.Nil(t, spanning.DurationMs)
 				assert.Nil(t, spanning.Cost)
 				checkAgainstFull(t, poor, full)
-				assert.Equal(t, full.rebalances, api.JoinRebalances(poor.rebalances, full.rebalances))
+				assert.Equal(t, full.rebalances, merge.Rebalances(poor.rebalances, full.rebalances))
 			})
 		}
 	}
@@ -196,7 +198,7 @@ func TestGapsBeforeFirstRebalance(t *testing.T) {
 	}), false)
 	p := fullPlan(recording, 0)
 	p.logs.offsets[id.Partition], p.offsetsEnd[id.Partition] = log, len(log)
-	gaps := func() []api.Gap { return api.FindGaps(api.JoinRebalances(follow(t, p).byGroup()["payments"])) }
+	gaps := func() []api.Gap { return merge.FindGaps(merge.Rebalances(follow(t, p).byGroup()["payments"])) }
 	require.Equal(t, []api.Gap{{Group: "payments", Type: third.Type, FromEpoch: 1, ToEpoch: third.Epoch - 1}}, gaps())
 	_, p.start = recording.span()
 	require.Empty(t, gaps(), "a sidecar that starts later has a shorter history, but no gap")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/cli/ask"
@@ -54,10 +55,10 @@ Labels come from groups.rules.
 				return cli.Errorf(cli.BadUsage, "groups: --verdict, --type, --state, --match, --topic, --severity, --kind and "+
 					"--label filter the list and cannot be combined with a group ID")
 			}
-			if _, err := api.ParseFilter(q.Verdict, q.Type, q.State, q.Match); err != nil {
+			if _, err := groupfilter.ParseFilter(q.Verdict, q.Type, q.State, q.Match); err != nil {
 				return cli.Errorf(cli.BadUsage, "groups: --%w", err)
 			}
-			if _, err := api.ParseSelector(q.Severity, q.Kind, q.Label); err != nil {
+			if _, err := groupfilter.ParseSelector(q.Severity, q.Kind, q.Label); err != nil {
 				return cli.Errorf(cli.BadUsage, "groups: --%w", err)
 			}
 			if order == "" && out.IsText() && len(args) == 0 {

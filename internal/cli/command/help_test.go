@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/text/display"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // requireInOrder checks that text contains each part, in the given order.
@@ -102,7 +102,7 @@ func TestHelpTopics(t *testing.T) {
 		requireInOrder(t, o.stdout, want...)
 	}
 	assert.NotContains(t, runLine("help crashLoop").stdout, "The coordinator keeps removing", "the next section")
-	for _, kind := range api.FindingKinds() {
+	for _, kind := range groupfilter.FindingKinds() {
 		assert.Contains(t, runLine("help "+kind).stdout, kind+" (finding)\n")
 	}
 	for topic, want := range map[string]string{

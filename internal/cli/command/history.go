@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/cli/ask"
@@ -156,7 +157,7 @@ func (f *historyFlags) changesAndRebalances(
 	}
 	h := answer.NewHistory(changes.Changes, all.Rebalances, f.text(out), a.scope(&all.Completeness))
 	if f.topic == "" {
-		h.Gaps = api.FindGaps(all.Rebalances)
+		h.Gaps = merge.FindGaps(all.Rebalances)
 	}
 	return h, nil
 }

@@ -89,7 +89,7 @@ func checkHealthyGroups(t *testing.T, flags string) {
 		g := runJSON[answer.Groups](t, "groups "+name+" "+flags).Groups[0]
 		require.Equal(t, "classic", g.Type)
 		require.Len(t, g.Members, members)
-		require.Equal(t, topichash.None, g.MetadataHash.Verdict)
+		require.Equal(t, topichash.None, topichash.Verdict(g.MetadataHash.Verdict))
 		require.Nil(t, g.Anomalies)
 		require.Empty(t, g.MissingTopics)
 		for _, f := range g.Diagnosis.Findings {

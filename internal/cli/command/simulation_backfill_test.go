@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/pipeline"
@@ -95,9 +96,9 @@ type simHistory struct {
 }
 
 func historyOf(v *pipeline.View) simHistory {
-	h := simHistory{changes: slices.Collect(v.Changes(math.MaxInt64)), coverage: api.NewCoverage(v, "", time.Time{})}
+	h := simHistory{changes: slices.Collect(v.Changes(math.MaxInt64)), coverage: convert.Coverage(v, "", time.Time{})}
 	for r := range v.AllRebalances() {
-		if one := api.NewRebalance(v, r); !r.Open() {
+		if one := convert.Rebalance(v, r); !r.Open() {
 			h.rebalances = append(h.rebalances, fmt.Sprint(describeRebalance(&one), r.CompletedAt, len(r.Members), claimsOf(&one)))
 		}
 	}

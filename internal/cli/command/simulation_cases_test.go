@@ -47,7 +47,7 @@ func TestMetadataEndsFirst(t *testing.T) {
 	require.GreaterOrEqual(t, len(list), 4)
 	require.Equal(t, "memberJoined", list[1].Causes[0].Kind, "the group's own records still prove a cause")
 	for _, r := range list[:4] {
-		require.Equal(t, topichash.Unknown, r.Hash.Verdict, "epoch %d", r.Epoch)
+		require.Equal(t, topichash.Unknown, topichash.Verdict(r.Hash.Verdict), "epoch %d", r.Epoch)
 		require.Equal(t, topichash.BehindCoordinator, *r.Hash.Reason, "epoch %d", r.Epoch)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -90,7 +91,7 @@ func simKey(r *api.Rebalance) string {
 // onRebalance checks each state of a rebalance that the pipeline reports.
 func (c *simChecker) onRebalance(v *pipeline.View, r *rebalance.Rebalance) {
 	if r.Settled {
-		c.checkRebalance(api.NewRebalance(v, r))
+		c.checkRebalance(convert.Rebalance(v, r))
 	}
 }
 
@@ -184,8 +185,8 @@ func (c *simChecker) checkAgainstReference(r *api.Rebalance) {
 		c.failf("invented rebalance", "%s is no rebalance with full input: %s", describeRebalance(r), claimsOf(r))
 		return
 	}
-	if r.Hash != nil && r.Hash.Verdict == topichash.Drift && full.Hash.Verdict != topichash.Drift && !c.plan.skewed {
-		c.failf("false drift", "%s: the verdict is %s with full input", describeRebalance(r), full.Hash.Verdict)
+	if r.Hash != nil && r.Hash.Verdict == string(topichash.Drift) && full.Hash.Verdict != string(topichash.Drift) && !c.plan.skewed {
+		c.failf("false drift", "%s: the verdict is %s with full input", describeRebalance(r), topichash.Verdict(full.Hash.Verdict))
 	}
 	for i := range r.Causes {
 		cause := &r.Causes[i]

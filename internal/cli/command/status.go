@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/cli/ask"
@@ -96,7 +97,7 @@ func (a *openSource) endedIncidents(ctx context.Context, since time.Time) (ofGro
 	// The status must still be printed while a sidecar is too troubled to list its incidents.
 	all, _ := a.Incidents(ctx, ask.Incidents{Since: since, Critical: true, Ended: true, AllSubjects: true})
 	all = slices.DeleteFunc(all, func(i api.Incident) bool { return !i.HasEnded() || *i.End < api.Time(since.UnixMilli()) })
-	return api.SplitIncidents(all)
+	return merge.SplitIncidents(all)
 }
 
 // lastKnownIncidents returns the open incidents of the groups that the status cannot diagnose, because its data is not current.

@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/protocol/wire"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/internal/text/display"
@@ -29,7 +30,6 @@ import (
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/store"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // released is the directory that holds the list of released commits, and each commit's store and responses.
@@ -281,7 +281,7 @@ func (s *storedSidecar) image() (records []map[string]json.RawMessage) {
 func (s *storedSidecar) exports() (all []any) {
 	for _, e := range s.Pending(100) {
 		all = append(all, map[string]any{
-			"rebalance": api.NewRebalance(s.View(), e.Rebalance), "incomplete": e.Incomplete, "completion": e.Completion,
+			"rebalance": convert.Rebalance(s.View(), e.Rebalance), "incomplete": e.Incomplete, "completion": e.Completion,
 		})
 	}
 	return all

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -77,7 +78,7 @@ func explainSubject(ctx context.Context, out *display.Output, a *openSource, id 
 	if err != nil {
 		return nil, err
 	}
-	d.SetAnswer(a.clock(out))
+	describe.SetAnswer(d, a.clock(out))
 	return answer.NewSubjectExplanation(d, a.scope(&d.Completeness)), nil
 }
 

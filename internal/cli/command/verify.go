@@ -3,11 +3,12 @@ package command
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/topichash"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 func verifyCommand(out *display.Output) *cobra.Command {
@@ -43,7 +44,7 @@ the verdicts in --fail-on. An empty list disables this exit code.
 			if err != nil {
 				return err
 			}
-			v := answer.NewVerify(list.Groups, status.TotalCounts().Verdicts, a.scope(&list.Completeness))
+			v := answer.NewVerify(list.Groups, merge.TotalCounts(status).Verdicts, a.scope(&list.Completeness))
 			return a.print(out, v, v.Text, cli.FoundIf(v.Has(fatal)))
 		},
 	}
@@ -55,7 +56,7 @@ the verdicts in --fail-on. An empty list disables this exit code.
 
 // parseFailOn parses the value of --fail-on. An empty value selects no verdicts.
 func parseFailOn(text string) ([]topichash.Verdict, error) {
-	f, err := api.ParseFilter(text, "", "", "")
+	f, err := groupfilter.ParseFilter(text, "", "", "")
 	if err != nil {
 		return nil, cli.Errorf(cli.BadUsage, "verify: --fail-on: %w", err)
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/ask"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -67,7 +69,7 @@ func (f *Files) Topics(context.Context) (iter.Seq[api.Topic], *api.Completeness,
 	if f.noMetadata != nil {
 		return nil, nil, f.noMetadata
 	}
-	has := api.NewCompleteness(f.view, f.Newest)
+	has := convert.Completeness(f.view, f.Newest)
 	has.Missing = f.missing
 	return func(yield func(api.Topic) bool) {
 		all := f.view.Image.Topics().Sorted()
@@ -75,8 +77,8 @@ func (f *Files) Topics(context.Context) (iter.Seq[api.Topic], *api.Completeness,
 			return
 		}
 		last := all[len(all)-1].Name()
-		describe, subscriptions := api.NewTopics(f.view), api.NewSubscriptions(f.view, "", last)
-		offsetsOnly := api.NewTopicUsers(f.view, f.commits, nil).OffsetsOnly("", last)
+		describe, subscriptions := convert.NewTopics(f.view), convert.Subscriptions(f.view, "", last)
+		offsetsOnly := convert.NewTopicUsers(f.view, f.commits, nil).OffsetsOnly("", last)
 		for _, t := range all {
 			one := describe.Topic(t, subscriptions[t.Name()])
 			one.OffsetsOnlyGroups = offsetsOnly[t.Name()]
@@ -149,7 +151,7 @@ func (f *Files) Rebalances(ctx context.Context, group string, which ask.Rebalanc
 	answer, err := f.client.Rebalances(ctx, group, which)
 	if err != nil {
 		return nil, f.notFoundError(group, &cli.Error{
-			Code: cli.NotFound, Err: fmt.Errorf("no group %q", group), Details: append(f.brokerLog.Refusals(), api.MissingGroupDetails(f.view, group)...),
+			Code: cli.NotFound, Err: fmt.Errorf("no group %q", group), Details: append(describe.Refusals(f.brokerLog), describe.MissingGroupDetails(f.view, group)...),
 		})
 	}
 	answer.Missing = nil

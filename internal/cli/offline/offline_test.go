@@ -14,6 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/ask"
 	"github.com/kraftside/kraftside/internal/diagnose"
@@ -102,19 +104,19 @@ func TestResultsMatchSidecar(t *testing.T) {
 	v := d.View()
 	var want []*api.Group
 	for g := range v.GroupsFrom("") {
-		one := api.NewGroup(v, g)
-		one.Diagnosis = api.NewDiagnosis(diagnose.NewChecker(v, d.Now(), d.AppendOffsets, nil).Check(g))
+		one := convert.Group(v, g)
+		one.Diagnosis = convert.Diagnosis(diagnose.NewChecker(v, d.Now(), d.AppendOffsets, nil).Check(g))
 		want = append(want, one)
 	}
 	require.Len(t, want, 2)
 	got := groupsOf(t, f)
 	for i := range got {
-		require.Equal(t, topichash.Stale, got[i].MetadataHash.Verdict)
+		require.Equal(t, topichash.Stale, topichash.Verdict(got[i].MetadataHash.Verdict))
 	}
 	requireSameJSON(t, want, got)
 
 	var topics []*api.Topic
-	describe, subscriptions := api.NewTopics(v), api.NewSubscriptions(v, "", "\xff")
+	describe, subscriptions := convert.NewTopics(v), convert.Subscriptions(v, "", "\xff")
 	for _, name := range []string{"__consumer_offsets", "orders"} {
 		topic, ok := v.Image.Topics().ByName(name)
 		require.True(t, ok)
@@ -131,7 +133,7 @@ func TestResultsMatchSidecar(t *testing.T) {
 
 	status, err := f.Status(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, api.NewCounts(v), status.TotalCounts())
+	require.Equal(t, convert.Counts(v), merge.TotalCounts(status))
 	require.Equal(t, 1, status.Kafka.Brokers)
 }
 
@@ -158,14 +160,14 @@ func TestAllRebalances(t *testing.T) {
 	d.Metadata(`NoOpRecord {}`) // so that it is settled
 	var want []api.Rebalance
 	for r := range d.View().AllRebalances() {
-		want = append(want, api.NewRebalance(d.View(), r))
+		want = append(want, convert.Rebalance(d.View(), r))
 	}
 	require.Len(t, want, 3)
 	f := open(t, both(d.dir))
 	got, err := f.AllRebalances(t.Context(), time.Time{})
 	require.NoError(t, err)
 	require.Empty(t, got.Missing)
-	requireSameJSON(t, api.JoinRebalances(want), got.Rebalances)
+	requireSameJSON(t, merge.Rebalances(want), got.Rebalances)
 	require.NotNil(t, got.Rebalances[0].TraceID)
 	got, err = f.AllRebalances(t.Context(), time.UnixMilli(int64(got.Rebalances[0].StartedAt)))
 	require.NoError(t, err)
@@ -254,7 +256,7 @@ func TestDamage(t *testing.T) {
 		f := open(t, both(d.dir))
 		require.Equal(t, cli.Corrupt, cli.ExitCode(f.Damage))
 		require.EqualValues(t, 7, *groupsOf(t, f)[0].ReadAt.MetadataOffset)
-		require.Equal(t, topichash.Match, groupsOf(t, f)[0].MetadataHash.Verdict)
+		require.Equal(t, topichash.Match, topichash.Verdict(groupsOf(t, f)[0].MetadataHash.Verdict))
 	})
 	t.Run("all of the metadata", func(t *testing.T) {
 		d := newDisk(t)

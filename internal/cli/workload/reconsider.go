@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -16,7 +18,7 @@ import (
 func (w *Workload) problemOf(g *api.Group, f *api.Finding) *diagnose.Problem {
 	p := &diagnose.Problem{
 		Kind: diagnose.Kind(f.Kind), Severity: diagnose.Severity(f.Severity), Symptom: symptomOf(f), Now: w.Now, Until: w.Until,
-		HasLostMembers: f.Supports("membersLost"),
+		HasLostMembers: describe.Supports(f, "membersLost"),
 	}
 	if g == nil {
 		return p
@@ -65,7 +67,7 @@ func (w *Workload) reconsider(g *api.Group, f *api.Finding) {
 		Problem: *w.problemOf(g, f), Place: rootcause.Place(f.Place), Candidates: candidatesOf(f.Differential), IsIgnored: g.Ignored,
 		ClientEvent: f.ClientEvent,
 	}, w.facts)
-	f.Severity, f.Pods = string(c.Severity), api.NewPodReference(c.Pods)
+	f.Severity, f.Pods = string(c.Severity), convert.PodReference(c.Pods)
 	if c.Next != "" {
 		setStep(f, c.Next, "")
 	}
@@ -98,6 +100,6 @@ func (r *Report) ExplainPast(i *api.Incident) {
 		earlier.Candidates = []rootcause.Candidate{{Cause: i.Cause, Verdict: rootcause.Supported}}
 	}
 	if c := diagnose.Reconsider(earlier, r.w.facts); c.Clause != "" {
-		r.Cause = r.w.nameCause(api.NewPodReference(c.Pods), c.Next)
+		r.Cause = r.w.nameCause(convert.PodReference(c.Pods), c.Next)
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/metadatalog/record"
@@ -180,7 +181,7 @@ func (c *cluster) group(id string) *api.Group {
 	if !ok {
 		return nil
 	}
-	return api.NewGroup(v, g)
+	return convert.Group(v, g)
 }
 
 // rebalances returns a group's rebalances, oldest first.
@@ -188,7 +189,7 @@ func (c *cluster) rebalances(id string) (list []api.Rebalance) {
 	require.NoError(c, c.pipeline.Flush())
 	v := c.pipeline.View()
 	for _, r := range slices.Backward(v.Rebalances(id)) {
-		list = append(list, api.NewRebalance(v, r))
+		list = append(list, convert.Rebalance(v, r))
 	}
 	return list
 }

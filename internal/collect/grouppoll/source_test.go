@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
@@ -83,7 +84,7 @@ func TestCauses(t *testing.T) {
 		require.Equal(c, 1, all[0].Moved)
 		require.Nil(c, c.group("g").Anomalies)
 
-		encoded, err := json.Marshal([]any{c.group("g"), api.NewOffsetsPartitions(c.pipeline.View(), c.now())})
+		encoded, err := json.Marshal([]any{c.group("g"), convert.OffsetsPartitions(c.pipeline.View(), c.now())})
 		require.NoError(c, err)
 		require.NotRegexp(c, `:\d{15}`, string(encoded), "a polled offset is shown")
 	})
@@ -146,7 +147,7 @@ func TestOnlyConfirmedAbsenceDeletes(t *testing.T) {
 			require.Equal(c, map[int32]int64{0: 10, 1: 20}, c.offsets("g"), name)
 			polled := c.group("g").Polled
 			if name != "unlisted" {
-				flagged := api.GroupNotCurrent(c.pipeline.View(), "g", c.now()) != nil || polled.OffsetsProblem != ""
+				flagged := convert.GroupNotCurrent(c.pipeline.View(), "g", c.now()) != nil || polled.OffsetsProblem != ""
 				require.True(c, flagged, name)
 			}
 			*g = fakeGroup{coordinator: 1, classic: g.classic, consumer: g.consumer, offsets: g.offsets}
@@ -206,7 +207,7 @@ func TestCooperativeStepsAreOneEpisode(t *testing.T) {
 	c.classic("g", 5, members{"a": {0}, "b": {1}})
 	c.settle()
 	require.Len(t, c.causes("g"), 2)
-	episodes := api.NewGroupEpisodes(c.pipeline.View(), "g")
+	episodes := convert.GroupEpisodes(c.pipeline.View(), "g")
 	require.Len(t, episodes, 1)
 	e := episodes[0]
 	require.Equal(t, []any{"b (10.0.0.1) joined", 1, (*int64)(nil)}, []any{*e.Why, e.Moved, e.DurationMs})
@@ -364,7 +365,7 @@ func TestOffsetEvents(t *testing.T) {
 	eachProtocol(t, func(c *cluster, set func(int32, members) *fakeGroup) {
 		events := func() []api.OffsetEvent {
 			c.pipeline.Tick(c.now())
-			return api.NewOffsetEvents(c.pipeline.View(), func(string, *groups.OffsetEvent) bool { return true })
+			return convert.OffsetEvents(c.pipeline.View(), func(string, *groups.OffsetEvent) bool { return true })
 		}
 		g := set(5, members{"a": {0, 1}})
 		for i, all := range []members{{"a": {0, 1}}, nil, {"b": {0, 1}}, nil} {

@@ -8,12 +8,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/test/harness/webtest"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // handoff simulates a partition that is consumed by one member after another. Simulated time advances by one second
@@ -74,7 +74,7 @@ func (r *handoff) handOver() {
 
 // reported describes the recovery from the latest rebalance.
 func (r *handoff) reported() string {
-	got := api.NewRebalance(r.View(), r.View().Rebalances("g")[0]).Cost.Recovery
+	got := convert.Rebalance(r.View(), r.View().Rebalances("g")[0]).Cost.Recovery
 	switch {
 	case got == nil:
 		return "nothing"

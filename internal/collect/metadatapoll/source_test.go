@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
@@ -217,7 +218,7 @@ func TestBumpBeforePoll(t *testing.T) {
 		w.edit(func() { w.topics[1] = newResponseTopic("orders", 1, 3) })
 		w.bump("2", hash)
 		w.pass(5 * interval)
-		r := api.NewRebalance(w.View(), w.View().Rebalances("g")[0])
+		r := convert.Rebalance(w.View(), w.View().Rebalances("g")[0])
 		require.Equal(w.t, "topic orders grew from 2 to 3 partitions", r.Causes[0].Summary)
 		require.Equal(w.t, "likely", r.Causes[0].Confidence)
 		e := r.Causes[0].Evidence[0]
@@ -225,7 +226,7 @@ func TestBumpBeforePoll(t *testing.T) {
 			Log: "metadata", Offset: -1, Timestamp: new(r.StartedAt - 1000), Record: "poll",
 			Polled: &api.Polled{From: r.StartedAt - 1000, Until: r.StartedAt + 1000},
 		}, e)
-		require.Equal(w.t, topichash.Match, r.Hash.Verdict)
+		require.Equal(w.t, topichash.Match, topichash.Verdict(r.Hash.Verdict))
 	})
 }
 
@@ -266,7 +267,7 @@ func TestUnlistedTopic(t *testing.T) {
 			tracker.Round(w.t.Context())
 			g, _ := w.View().Group("g")
 			report := diagnose.NewChecker(w.View(), time.Now(), nil, nil).Check(g)
-			require.Equal(w.t, c.missing, len(api.NewSingleGroup(w.View(), g).MissingTopics) > 0, name)
+			require.Equal(w.t, c.missing, len(convert.SingleGroup(w.View(), g).MissingTopics) > 0, name)
 			if c.missing {
 				require.Equal(w.t, []any{diagnose.Kind("topicMissing"), rebalance.Likely},
 					[]any{report.Findings[0].Kind, report.Findings[0].Confidence}, name)

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -181,7 +182,7 @@ func (w *world) pass(d time.Duration) {
 // changes returns the change history, oldest first.
 func (w *world) changes() (all []api.Change) {
 	for e := range w.View().Changes(math.MaxInt64) {
-		all = slices.Insert(all, 0, api.NewChange(e))
+		all = slices.Insert(all, 0, convert.Change(e))
 	}
 	return all
 }

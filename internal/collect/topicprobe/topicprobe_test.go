@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
@@ -82,7 +84,9 @@ func TestSizesAreCachedAndLimited(t *testing.T) {
 	c := newCluster(t, standalone)
 	synctest.Test(t, func(t *testing.T) {
 		s := Sizer{NewReader: c.reader}
-		sizeOf := func(i int) *api.TopicSize { return s.Sizes(t.Context(), c.view, c.topics[i:i+1]).Of(c.topics[i]) }
+		sizeOf := func(i int) *api.TopicSize {
+			return convert.TopicSize(s.Sizes(t.Context(), c.view, c.topics[i:i+1]), c.topics[i])
+		}
 		for range 100 {
 			require.Equal(t, &api.TopicSize{Bytes: new(int64(200))}, sizeOf(0))
 		}
@@ -134,9 +138,9 @@ func TestSampledRates(t *testing.T) {
 		for range 3 {
 			got := s.Traffic(t.Context(), c.view, c.topics[:3])
 			require.InDelta(t, 20, *got[0].MessagesPerSecond, 0.01)
-			require.Equal(t, "within 3 s", got[0].DescribeLastWrite())
+			require.Equal(t, "within 3 s", describe.LastWrite(got[0]))
 			require.Zero(t, *got[1].MessagesPerSecond)
-			require.Equal(t, "none in 3 s", got[1].DescribeLastWrite())
+			require.Equal(t, "none in 3 s", describe.LastWrite(got[1]))
 			require.Equal(t, &api.TopicTraffic{Problem: string(traffic.Denied)}, got[2])
 		}
 		require.Equal(t, 2, c.brokers[1].requests)

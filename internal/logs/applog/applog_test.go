@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -296,7 +297,7 @@ func TestNoTextLeaves(t *testing.T) {
 	log := "[pod/private/app] " + once(now, joinOf("1", "private")) + started + every(onset, now, "ERROR private orders-1@90\nprivate.PrivateException: private")
 	result := read(t, billing(), log, strings.ReplaceAll(string(dump), "Ledger", "Private")).Finish(nil)
 	require.Contains(t, fmt.Sprint(result.Report(nil, utc, true)), "Private.")
-	for _, value := range []any{api.NewClientFacts(&result.Facts), result.Report(nil, utc, false)} {
+	for _, value := range []any{convert.ClientFacts(&result.Facts), result.Report(nil, utc, false)} {
 		encoded, err := json.Marshal(value)
 		require.NoError(t, err)
 		assert.NotContains(t, strings.ToLower(string(encoded)), "private")

@@ -3,6 +3,7 @@ package web
 import (
 	"net/http"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -19,7 +20,7 @@ func (s *Server) advice(w http.ResponseWriter, r *http.Request) error {
 	}
 	return s.pageOfGroups(w, aboutSelectedGroup(r, q), q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		if !q.Has("group") || q.Get("group") == g.ID {
-			if one := api.NewGroupAdvice(v, g, since); one != nil {
+			if one := convert.GroupAdvice(v, g, since); one != nil {
 				return one, one.ReadAt
 			}
 		}

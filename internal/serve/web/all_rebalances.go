@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
@@ -87,7 +89,7 @@ func (p *rebalanceListQuery) own(v *pipeline.View) (out part[api.Rebalance], err
 		)
 	})
 	for _, r := range held {
-		one := api.NewRebalance(v, r)
+		one := convert.Rebalance(v, r)
 		if p.hasAfter && p.from.compare(cursorOf(&one)) >= 0 {
 			continue
 		}
@@ -108,8 +110,8 @@ var rebalanceList = newestFirst[api.Rebalance]{
 		err := json.Unmarshal(body, &l)
 		return l.Rebalances, l.Next, l.Completeness, err
 	},
-	join:    api.JoinRebalances,
-	compare: api.NewestFirst,
+	join:    merge.Rebalances,
+	compare: merge.NewestFirst,
 	token:   func(r *api.Rebalance) string { return newToken(cursorOf(r).String()) },
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -32,7 +33,7 @@ func TestPostedBrokerLogReachesPeers(t *testing.T) {
 		cause := got.Rebalances[0].Causes[0]
 		assert.Equal(t, "memberTimedOut certain", cause.Kind+" "+cause.Confidence)
 		assert.Len(t, got.BrokerLog.Events, 1)
-		assert.True(t, got.Rebalances[0].Rank().Above(before.Rebalances[0].Rank()), "a sidecar with the line outranks one without")
+		assert.True(t, merge.RankOf(&got.Rebalances[0]).Above(merge.RankOf(&before.Rebalances[0])), "a sidecar with the line outranks one without")
 		assert.Equal(t, before, decode[api.Rebalances](t, s.sidecars[1].get(path)))
 	})
 }

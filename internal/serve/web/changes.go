@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -68,7 +70,7 @@ func (w *changesQuery) newest(log int64) kafka.Offset {
 
 // own returns as many of this sidecar's changes as fit on the page.
 func (w *changesQuery) own(v *pipeline.View) (out part[api.Change], err error) {
-	setOffs, about, log := api.NewSetOffs(v, nil), w.about(v), v.MetadataLog()
+	setOffs, about, log := convert.NewSetOffs(v, nil), w.about(v), v.MetadataLog()
 	for e := range v.Changes(w.newest(log)) {
 		if e.Time < w.since {
 			continue // not break: controller clocks differ, so timestamps need not be monotonic
@@ -79,7 +81,7 @@ func (w *changesQuery) own(v *pipeline.View) (out part[api.Change], err error) {
 		if out.isFull(w.page) {
 			break
 		}
-		c := api.NewChange(e)
+		c := convert.Change(e)
 		c.Rebalances, c.ReplacedLog = setOffs.By(e), log-e.Log
 		if err := out.add(c); err != nil {
 			return out, err
@@ -116,8 +118,8 @@ var changeList = newestFirst[api.Change]{
 		err := json.Unmarshal(body, &l)
 		return l.Changes, l.Next, l.Completeness, err
 	},
-	join:    api.JoinChanges,
-	compare: api.CompareChanges,
+	join:    merge.Changes,
+	compare: merge.CompareChanges,
 	token:   func(c *api.Change) string { return newToken(nameOfChange(c)) },
 }
 

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/url"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -21,12 +23,12 @@ func (s *Server) coverage(w http.ResponseWriter, r *http.Request) error {
 func (s *Server) findCoverage(r *http.Request, q url.Values) *api.Coverage {
 	v := viewOf(r)
 	asked := s.peers.get(aboutSelectedGroup(r, q), v, "/v1/coverage", q, maxPageBytes)
-	parts := []*api.Coverage{api.NewCoverage(v, q.Get("group"), s.o.Now())}
+	parts := []*api.Coverage{convert.Coverage(v, q.Get("group"), s.o.Now())}
 	asked.each(func(a answer) (bool, error) {
 		if part := new(api.Coverage); a.err == nil && json.Unmarshal(a.body, part) == nil {
 			parts = append(parts, part)
 		}
 		return true, nil // this sidecar's own part already assumes the worst for the peers' partitions
 	})
-	return api.JoinCoverage(parts...)
+	return merge.Coverage(parts...)
 }

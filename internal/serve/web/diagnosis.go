@@ -6,6 +6,8 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
@@ -57,15 +59,15 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	}
 	// The findings need only this sidecar's metadata. Every peer keeps the same incidents, so a missing one hides none of them.
 	incidents.Missing, incidents.Loading, incidents.NotCurrent = []api.Missing{}, nil, notCurrent
-	d := api.NewSubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents)
+	d := convert.SubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents)
 	if id.Kind == subject.Broker {
-		d.Hosts = api.AdvertisedHosts(v.Image, id.NodeID())
+		d.Hosts = convert.AdvertisedHosts(v.Image, id.NodeID())
 	}
 	switch wantsDetail := q.Get("detail") == "true"; {
 	case wantsDetail && id.Kind == subject.Broker:
-		d.DiskHistory = api.NewDiskHistory(v.Readings.DiskHistory(id.NodeID()))
+		d.DiskHistory = convert.DiskHistory(v.Readings.DiskHistory(id.NodeID()))
 	case wantsDetail && id.Kind == subject.Topic:
-		d.TrafficHistory = api.NewTrafficHistory(v.Traffic.HistoryOf(id.Name, now.UnixMilli()), now.UnixMilli())
+		d.TrafficHistory = convert.TrafficHistory(v.Traffic.HistoryOf(id.Name, now.UnixMilli()), now.UnixMilli())
 	}
 	if t, isTopic := v.Image.Topics().ByName(id.Name); isTopic && id.Kind == subject.Topic {
 		d.Traffic = s.trafficOf(r, v, []image.Topic{t}, d.Diagnosis.Problem() == nil)[0] // a sample must not delay the report of an outage
@@ -75,7 +77,7 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
-	d.SetAnswer(humanize.Clock{Now: now, Zone: zone})
+	describe.SetAnswer(d, humanize.Clock{Now: now, Zone: zone})
 	writeJSON(w, http.StatusOK, d)
 	return nil
 }

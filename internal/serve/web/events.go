@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/web/api"
@@ -164,9 +165,9 @@ func (s *Server) stream(ctx context.Context, l *listener, out *eventWriter, with
 
 func (s *Server) describe(n queuedEvent) any {
 	if n.change != nil {
-		return new(api.NewChange(n.change))
+		return new(convert.Change(n.change))
 	}
-	return new(api.NewRebalance(s.o.View(), n.rebalance))
+	return new(convert.Rebalance(s.o.View(), n.rebalance))
 }
 
 // eventWriter writes and flushes one complete event at a time. After an error it writes nothing more.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -39,7 +40,7 @@ func withEvidence(h handler) handler {
 		if err != nil {
 			return fail(http.StatusBadRequest, codeBadRequest, "read the log events: %.200v", err)
 		}
-		ctx := context.WithValue(r.Context(), viewKey{}, evidence.AddTo(viewOf(r), r.PathValue("group")))
+		ctx := context.WithValue(r.Context(), viewKey{}, convert.WithEvidence(&evidence, viewOf(r), r.PathValue("group")))
 		return h(w, r.WithContext(context.WithValue(ctx, evidenceKey{}, body)))
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
@@ -55,9 +57,9 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 	}
 	clock := humanize.Clock{Now: s.o.Now(), Zone: zone}
 	out := s.explain(r, got, clock, selected)
-	out.Incidents, out.Words.Sentence = incidents.Incidents, api.WithRecentIncident(out.Words.Sentence, clock, incidents.Incidents)
+	out.Incidents, out.Words.Sentence = incidents.Incidents, describe.WithRecentIncident(out.Words.Sentence, clock, incidents.Incidents)
 	if !selected {
-		out.Answer = api.NewAnswer(clock, &api.AnswerFacts{
+		out.Answer = describe.Answer(clock, &describe.AnswerFacts{
 			Group: got.Group, Now: out.Group, Unanswered: isUnanswered(out.Group, got), Rebalances: got.Rebalances, Episodes: got.Episodes,
 			Incidents: incidents.Incidents, Gaps: got.Gaps,
 		})
@@ -81,35 +83,35 @@ func (s *Server) explain(r *http.Request, got *api.Rebalances, clock humanize.Cl
 		out.Group = s.groupIfKnown(r, got.Group, &out.Completeness)
 	}
 	if out.Group != nil {
-		out.Health = out.Group.Health()
-		out.Group.Diagnosis.OmitTuningAdvice(got.Episodes, got.Rebalances)
+		out.Health = describe.Health(out.Group)
+		describe.OmitTuningAdvice(out.Group.Diagnosis, got.Episodes, got.Rebalances)
 	}
-	out.Words = describe(&display.Text{Clock: clock}, out.Rebalance, out.Group)
+	out.Words = wordsOf(&display.Text{Clock: clock}, out.Rebalance, out.Group)
 	if got.UnobservedEpoch > 0 && out.Rebalance != nil {
 		out.Words.Remarks = append(out.Words.Remarks, "history: the group has rebalanced again since the latest known rebalance")
 	}
-	headline := api.Headline
+	headline := describe.Headline
 	if selected {
-		headline = api.EpisodeHeadline
+		headline = describe.EpisodeHeadline
 	}
 	out.Words.Sentence = headline(clock, got.Group, out.Episode, out.Group, isUnanswered(out.Group, got))
 	if one := out.Rebalance; one != nil && one.TraceID != nil && s.o.TraceURL != "" {
 		out.TraceURL = new(strings.ReplaceAll(s.o.TraceURL, "{traceId}", url.QueryEscape(*one.TraceID)))
 	}
-	out.NameFormerTopics(s.o.View())
+	convert.NameFormerTopics(out, s.o.View())
 	return out
 }
 
-// describe returns the lines that the explain and groups commands print about rebalance r and group g, without colors
+// wordsOf returns the lines that the explain and groups commands print about rebalance r and group g, without colors
 // or indentation. r and g may be nil.
-func describe(t *display.Text, r *api.Rebalance, g *api.Group) api.Words {
+func wordsOf(t *display.Text, r *api.Rebalance, g *api.Group) api.Words {
 	var rebalance wording.RebalanceLines
 	var group wording.GroupLines
 	if r != nil {
-		rebalance = r.Describe(t)
+		rebalance = describe.Rebalance(r, t)
 	}
 	if g != nil {
-		group = g.Describe(t)
+		group = describe.Group(g, t)
 	}
 	for _, line := range rebalance.Waiting {
 		rebalance.Members = append(rebalance.Members, "waiting "+line)

@@ -6,6 +6,8 @@ import (
 	"net/http"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/facts/health"
@@ -46,30 +48,30 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 	if !isLocal(r) {
 		v = s.owned(v)
 	}
-	reasons := api.GroupNotCurrent(v, id, s.o.Now())
+	reasons := convert.GroupNotCurrent(v, id, s.o.Now())
 	if g, ok := v.Group(id); ok && v.Answers(g) {
-		one := api.NewSingleGroup(v, g)
+		one := convert.SingleGroup(v, g)
 		one.SetNotCurrent(reasons)
 		s.addSettings(one)
 		checker := s.checker(v)
 		measured := checker.Lag(g)
-		if one.SetLag(measured); one.Lag != nil {
-			one.Lag.History = api.NewLagHistory(s.o.Lag().History(id))
-			one.Lag.SetLeaders(v)
+		if convert.SetLag(one, measured); one.Lag != nil {
+			one.Lag.History = convert.LagHistory(s.o.Lag().History(id))
+			convert.SetLeaders(one.Lag, v)
 			one.Lag.UncommittedPartitions = measured.Omitted(v.Image.Topics(), g.Group)
 		}
 		report := checker.Check(g)
 		if logged := s.withPeerLogs(r, v, id, report); logged != nil {
 			report = s.checker(logged).Check(g)
 		}
-		one.Diagnosis, one.Baseline = api.NewDiagnosis(report), api.NewBaseline(v, id, s.o.Now().UnixMilli())
+		one.Diagnosis, one.Baseline = convert.Diagnosis(report), convert.Baseline(v, id, s.o.Now().UnixMilli())
 		one.Diagnosis.UsedClientFacts, one.Diagnosis.UsedPodFacts = v.ClientFacts != nil, v.PodFacts != nil
 		for i := range one.Diagnosis.Findings {
 			s.addNotification(id, &one.Diagnosis.Findings[i])
 		}
 		for _, i := range v.Incidents.Of(id) {
 			if i.IsOpen() {
-				one.Diagnosis.OpenIncidents = append(one.Diagnosis.OpenIncidents, api.NewIncident(i, s.o.Now()))
+				one.Diagnosis.OpenIncidents = append(one.Diagnosis.OpenIncidents, convert.Incident(i, s.o.Now()))
 			}
 		}
 		s.addSettlingIncident(v, id, one.Diagnosis)
@@ -117,7 +119,7 @@ func groupPartition(v *pipeline.View, group string) pipeline.Partition {
 // noGroup returns the error for a group that current data does not have. Polls omit the groups that ACLs hide.
 func noGroup(v *pipeline.View, id string) *failure {
 	f := fail(http.StatusNotFound, codeNotFound, "no group %.300q", id)
-	if f.details = api.MissingGroupDetails(v, id); v.Assignment.Polled {
+	if f.details = describe.MissingGroupDetails(v, id); v.Assignment.Polled {
 		f.message += " that kraftside may describe"
 	}
 	return f

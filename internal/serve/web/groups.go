@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/pipeline"
@@ -29,15 +32,15 @@ func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
 	}
 	return s.pageOfSelected(w, r, q, filter,
 		func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt) {
-			one, settings := api.NewSummary(v, g, l), s.o.GroupRules().For(g.ID)
+			one, settings := convert.Summary(v, g, l), s.o.GroupRules().For(g.ID)
 			one.Labels, one.Ignored, one.Problem = settings.Labels, settings.Ignore, d.Problem()
 			one.UsesTopic = usesTopic
-			one.Health = (&api.Group{Diagnosis: d, Ignored: one.Ignored, Lag: one.Lag}).Health()
+			one.Health = describe.Health((&api.Group{Diagnosis: d, Ignored: one.Ignored, Lag: one.Lag}))
 			if q.Get("keywords") == "true" {
 				one.Keywords = keywordsOf(g)
 			}
 			if one.Lag != nil && q.Get("trend") == "true" {
-				one.Trend = one.Lag.PeaksPerMinute(api.NewLagHistory(s.o.Lag().History(g.ID)))
+				one.Trend = describe.PeaksPerMinute(one.Lag, convert.LagHistory(s.o.Lag().History(g.ID)))
 			}
 			for i := range d.Findings {
 				one.FindingKinds = append(one.FindingKinds, d.Findings[i].Kind)
@@ -72,12 +75,12 @@ func (s *Server) pageChecker() func(*pipeline.View) *diagnose.Checker {
 	}
 }
 
-func parseFilter(r *http.Request) (url.Values, *api.Filter, error) {
+func parseFilter(r *http.Request) (url.Values, *groupfilter.Filter, error) {
 	q, err := query(r)
 	if err != nil {
 		return nil, nil, err
 	}
-	filter, err := api.ParseFilter(q.Get("verdict"), q.Get("type"), q.Get("state"), q.Get("match"))
+	filter, err := groupfilter.ParseFilter(q.Get("verdict"), q.Get("type"), q.Get("state"), q.Get("match"))
 	if err != nil {
 		return nil, nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
 	}
@@ -87,7 +90,7 @@ func parseFilter(r *http.Request) (url.Values, *api.Filter, error) {
 // parseMatch returns a predicate for the "match" query parameter, which is a regular expression. If the parameter is
 // absent, every name matches.
 func parseMatch(q url.Values) (func(name string) bool, error) {
-	filter, err := api.ParseFilter("", "", "", q.Get("match"))
+	filter, err := groupfilter.ParseFilter("", "", "", q.Get("match"))
 	if err != nil {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
 	}
@@ -100,10 +103,10 @@ func (s *Server) verify(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.listGroups(w, r, q, api.Disagreeing())
+	return s.listGroups(w, r, q, groupfilter.Disagreeing())
 }
 
-func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter) error {
+func (s *Server) listGroups(w http.ResponseWriter, r *http.Request, q url.Values, filter *groupfilter.Filter) error {
 	return s.pageOfSelected(w, r, q, filter, s.describeListed)
 }
 
@@ -112,14 +115,14 @@ type describer func(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Di
 
 // describeListed is the describer of /v1/groups.
 func (s *Server) describeListed(v *pipeline.View, g *pipeline.Group, l *lag.Group, d *api.Diagnosis, usesTopic string) (any, api.ReadAt) {
-	one := api.NewGroup(v, g)
-	one.Lag, one.Diagnosis, one.UsesTopic = api.NewGroupLag(l), d, usesTopic
+	one := convert.Group(v, g)
+	one.Lag, one.Diagnosis, one.UsesTopic = convert.GroupLag(l), d, usesTopic
 	s.addSettings(one)
 	return one, one.ReadAt
 }
 
 // pageOfSelected is like pageOfGroups, but describes only the groups that match the filter and the selector in q.
-func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Values, filter *api.Filter, describe describer) error {
+func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Values, filter *groupfilter.Filter, describe describer) error {
 	selected, describeSelected, err := s.selectGroups(r, q, filter, describe)
 	if err != nil {
 		return err
@@ -128,7 +131,7 @@ func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Va
 }
 
 // selectGroups returns the selection in q, and a function that describes a group if it matches that selection and the filter.
-func (s *Server) selectGroups(r *http.Request, q url.Values, filter *api.Filter, describe describer) (
+func (s *Server) selectGroups(r *http.Request, q url.Values, filter *groupfilter.Filter, describe describer) (
 	selection, func(*pipeline.View, *pipeline.Group) (any, api.ReadAt), error,
 ) {
 	selector, err := parseSelector(q)
@@ -145,7 +148,7 @@ func (s *Server) selectGroups(r *http.Request, q url.Values, filter *api.Filter,
 		if !isSelected || selector.NeedsProblem() && !checker(v).HasProblem(g) {
 			return nil, api.ReadAt{}
 		}
-		d := api.NewBriefDiagnosis(checker(v).Check(g))
+		d := convert.BriefDiagnosis(checker(v).Check(g))
 		if !selector.Selects(s.o.GroupRules().For(g.ID).Labels, d) {
 			return nil, api.ReadAt{}
 		}
@@ -195,7 +198,7 @@ func (s *Server) mergePage(r *http.Request, path string, q url.Values, p page, s
 	if err != nil {
 		return nil, err
 	}
-	own.Completeness = api.NewCompleteness(v, s.o.Now())
+	own.Completeness = convert.Completeness(v, s.o.Now())
 	parts := []*groupList{own}
 	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
 		part, err := parseGroups(a, p)

@@ -9,7 +9,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/pipeline"
@@ -24,7 +27,7 @@ var incidentList = newestFirst[api.Incident]{
 		return l.Incidents, l.Next, l.Completeness, err
 	},
 	join:     joinIncidentCopies,
-	compare:  api.CompareIncidents,
+	compare:  merge.CompareIncidents,
 	token:    func(i *api.Incident) string { return newToken(fmt.Sprintf("%d@%s", i.Start, i.ID)) },
 	path:     "/v1/incidents",
 	optional: true,
@@ -34,10 +37,10 @@ var incidentList = newestFirst[api.Incident]{
 // starts moves an incident down the list, possibly past the end of the page, so that is done once the page has been cut.
 func joinIncidentCopies(parts ...[]api.Incident) (list []api.Incident) {
 	all := slices.Concat(parts...)
-	sorting.Func(all, func(a, b api.Incident) int { return api.CompareIncidents(&a, &b) })
+	sorting.Func(all, func(a, b api.Incident) int { return merge.CompareIncidents(&a, &b) })
 	for _, i := range all {
-		if last := len(list) - 1; last >= 0 && api.CompareIncidents(&list[last], &i) == 0 {
-			list[last] = api.JoinIncidents([]api.Incident{list[last], i})[0]
+		if last := len(list) - 1; last >= 0 && merge.CompareIncidents(&list[last], &i) == 0 {
+			list[last] = merge.Incidents([]api.Incident{list[last], i})[0]
 		} else {
 			list = append(list, i)
 		}
@@ -95,7 +98,7 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 			if onlyEnded && record.IsOpen() {
 				continue
 			}
-			switch i := api.NewIncident(record, now); {
+			switch i := convert.Incident(record, now); {
 			case isOne:
 				ours.list = append(ours.list, i)
 			case !selects(&i):
@@ -112,10 +115,10 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 	if out.Incidents, out.Next, out.Completeness, err = incidentList.page(s, aboutSelectedGroup(r, q), q, gathered, own); err != nil {
 		return out, err
 	}
-	out.Incidents = api.JoinIncidents(out.Incidents)
+	out.Incidents = merge.Incidents(out.Incidents)
 	if isOne {
 		// A peer of an earlier release ignores a subject that is not a group.
-		out.Incidents = slices.DeleteFunc(out.Incidents, func(i api.Incident) bool { return i.About() != only || !selects(&i) })
+		out.Incidents = slices.DeleteFunc(out.Incidents, func(i api.Incident) bool { return subject.OfIncident(&i) != only || !selects(&i) })
 		if out.Next = ""; len(out.Incidents) > p.limit {
 			out.Incidents, out.Next = out.Incidents[:p.limit], incidentList.token(&out.Incidents[p.limit-1])
 		}
@@ -151,6 +154,6 @@ func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error)
 		wasSeen := i.Ongoing || i.LastSeen >= api.Time(since) && !i.Reconstructed
 		wasOpen := wasSeen || i.End != nil && *i.End >= api.Time(since)
 		isSevere := severity != diagnose.Critical || i.Severity == string(diagnose.Critical)
-		return wasOpen && isSevere && (!p.hasAfter || api.CompareIncidents(after, i) < 0)
+		return wasOpen && isSevere && (!p.hasAfter || merge.CompareIncidents(after, i) < 0)
 	}, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -108,7 +109,7 @@ func TestIncidentPages(t *testing.T) {
 			return list
 		}
 		for _, size := range []string{"limit=1", "limit=2", "limit=3", "bytes=1&limit=4"} {
-			require.Equal(t, s.incidents(t, "").Incidents, api.JoinIncidents(paged(size)), size)
+			require.Equal(t, s.incidents(t, "").Incidents, merge.Incidents(paged(size)), size)
 		}
 		require.Equal(t, s.incidents(t, "group=moved").Incidents, paged("group=moved&limit=1"))
 	})

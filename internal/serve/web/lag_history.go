@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -43,10 +45,10 @@ func (s *Server) findLag(r *http.Request, q url.Values) (out api.LagHistory, _ e
 	v, group := viewOf(r), q.Get("group")
 	asked := s.peers.get(aboutSelectedGroup(r, q), v, "/v1/lag", q, maxPageBytes)
 	own := lagarchive.Fill(s.o.Lag().AppendSpans(nil, group), v.LagArchive.Of(group))
-	lists := [][]api.LagSpan{nil, api.NewLagSpans(own)}
+	lists := [][]api.LagSpan{nil, merge.LagSpansToAPI(own)}
 	coordinator := groupPartition(v, group).Coordinator
 	if q.Get("detail") == "true" {
-		out.Detail = api.NewLagDetail(s.o.Lag().Detail(group))
+		out.Detail = convert.LagDetail(s.o.Lag().Detail(group))
 	}
 	asked.each(func(a answer) (bool, error) {
 		var part api.LagHistory
@@ -59,7 +61,7 @@ func (s *Server) findLag(r *http.Request, q url.Values) (out api.LagHistory, _ e
 		}
 		return true, nil
 	})
-	out.Spans = slices.DeleteFunc(api.JoinLagSpans(lists...), func(s api.LagSpan) bool { return int64(s.Until) < since || int64(s.From) > until })
+	out.Spans = slices.DeleteFunc(merge.LagSpans(lists...), func(s api.LagSpan) bool { return int64(s.Until) < since || int64(s.From) > until })
 	return out, nil
 }
 

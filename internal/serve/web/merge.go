@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -116,7 +117,7 @@ func mergeGroups(parts []*groupList, p page) *groupList {
 	rest := make([][]encodedGroup, len(parts))
 	for i, part := range parts {
 		rest[i] = part.groups
-		out.Add(part.Completeness)
+		merge.Completeness(&out.Completeness, part.Completeness)
 	}
 	for {
 		for i, part := range parts {

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -56,7 +58,7 @@ func (n *newestFirst[E]) page(s *Server, r *http.Request, q url.Values, p page, 
 		return nil, "", has, err
 	}
 	parts := []part[E]{ours}
-	has = api.NewCompleteness(v, s.o.Now())
+	has = convert.Completeness(v, s.o.Now())
 	asked.parsed(has.OffsetsPartitions, func(a answer) ([]int32, error) {
 		list, next, theirs, err := n.parse(a.body)
 		if err != nil {
@@ -66,7 +68,7 @@ func (n *newestFirst[E]) page(s *Server, r *http.Request, q url.Values, p page, 
 			return nil, errEmpty
 		}
 		parts = append(parts, part[E]{list: list, more: next != ""})
-		has.Add(theirs)
+		merge.Completeness(&has, theirs)
 		return theirs.OffsetsPartitions, nil
 	}).complete(&has)
 	list, more := n.joined(parts, p.limit)

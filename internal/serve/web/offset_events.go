@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -19,8 +21,8 @@ var offsetEventList = newestFirst[api.OffsetEvent]{
 		err := json.Unmarshal(body, &l)
 		return l.OffsetEvents, l.Next, l.Completeness, err
 	},
-	join:    api.JoinOffsetEvents,
-	compare: api.CompareOffsetEvents,
+	join:    merge.OffsetEvents,
+	compare: merge.CompareOffsetEvents,
 	token:   func(e *api.OffsetEvent) string { return newToken(fmt.Sprintf("%d@%s", e.At, e.ID)) },
 }
 
@@ -49,8 +51,8 @@ func (s *Server) offsetEvents(w http.ResponseWriter, r *http.Request) error {
 			(!q.Has("group") || group == q.Get("group")) && (!q.Has("topic") || e.Topic == q.Get("topic"))
 	}
 	list, next, has, err := offsetEventList.page(s, aboutSelectedGroup(r, q), q, p, func(v *pipeline.View) (out part[api.OffsetEvent], err error) {
-		for _, e := range api.NewOffsetEvents(v, selects) {
-			if p.hasAfter && api.CompareOffsetEvents(after, &e) >= 0 {
+		for _, e := range convert.OffsetEvents(v, selects) {
+			if p.hasAfter && merge.CompareOffsetEvents(after, &e) >= 0 {
 				continue
 			}
 			if out.isFull(p) {
@@ -65,6 +67,6 @@ func (s *Server) offsetEvents(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	writeJSON(w, http.StatusOK, api.OffsetEventList{OffsetEvents: api.WithoutFragments(list), Next: next, Completeness: has})
+	writeJSON(w, http.StatusOK, api.OffsetEventList{OffsetEvents: merge.WithoutFragments(list), Next: next, Completeness: has})
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -105,9 +106,9 @@ func TestOffsetEventsInRebalanceCost(t *testing.T) {
 				got := decode[api.Rebalances](t, s.sidecars[1].get("/v1/groups/g/rebalances"))
 				for _, cost := range []*api.Cost{got.Rebalances[0].Cost, got.Episodes[0].Cost} {
 					require.Equal(t, []int64{c.reread, c.skipped}, []int64{cost.RereadMessages, cost.SkippedMessages})
-					require.Equal(t, c.text, cost.Describe())
+					require.Equal(t, c.text, describe.Cost(cost))
 				}
-				require.Empty(t, got.Rebalances[1].Cost.Describe())
+				require.Empty(t, describe.Cost(got.Rebalances[1].Cost))
 			})
 		})
 	}

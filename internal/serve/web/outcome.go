@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -20,7 +21,7 @@ type outcome struct {
 // the sidecars that did not respond, removes the problems of sidecars that the response does not depend on, and adds
 // the __consumer_offsets partitions that have no owner.
 func (o *outcome) complete(has *api.Completeness) {
-	has.Add(api.Completeness{Missing: o.missing})
+	merge.Completeness(has, api.Completeness{Missing: o.missing})
 	if o.fanOut.local {
 		return
 	}
@@ -35,7 +36,7 @@ func (o *outcome) complete(has *api.Completeness) {
 			unrelated = append(unrelated, partition)
 		}
 	}
-	has.Add(api.Completeness{OffsetsPartitions: unrelated})
+	merge.Completeness(has, api.Completeness{OffsetsPartitions: unrelated})
 	o.addUncovered(has)
 }
 
@@ -71,6 +72,6 @@ func (o *outcome) addUncovered(to *api.Completeness) {
 		if b, ok := o.fanOut.view.Image.Cluster().Broker(broker); ok {
 			m.Host, _ = o.fanOut.client.hostOf(b) // the message is clear enough without a host
 		}
-		to.Add(api.Completeness{Missing: []api.Missing{m}})
+		merge.Completeness(to, api.Completeness{Missing: []api.Missing{m}})
 	}
 }

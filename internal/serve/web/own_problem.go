@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/diagnose/ownproblem"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/pipeline"
@@ -12,7 +13,7 @@ import (
 
 // attributedNotCurrent returns the reasons why the data in v is not current, and marks those that are kraftside's own problem.
 func attributedNotCurrent(v *pipeline.View, now time.Time) []api.NotCurrent {
-	all := api.NewNotCurrent(v, v.Freshness(now))
+	all := convert.NotCurrent(v, v.Freshness(now))
 	if len(all) == 0 {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/pipeline"
@@ -31,7 +32,7 @@ func (s *Server) brokerLog(w http.ResponseWriter, r *http.Request) error {
 		return fail(http.StatusBadRequest, codeBadRequest,
 			"the body is not a valid query for broker log events: %s", humanize.JSONProblem(err, "a JSON object"))
 	}
-	log := api.BrokerLogOf(q.Select(s.o.View().BrokerLog))
+	log := convert.BrokerLogOf(convert.SelectEvents(&q, s.o.View().BrokerLog))
 	// Refusals and failures have no record, so they take precedence over the lines about rebalances.
 	for i := len(log.Events) - 1; i >= 0 && len(log.Events) > maxPeerLogEvents; i-- {
 		if !log.Events[i].IsRefusal() {
@@ -59,11 +60,11 @@ func (s *Server) withPeerLogs(r *http.Request, v *pipeline.View, group string, r
 	if !hasProblem || wantsLocal || s.o.View().BrokerLog == nil {
 		return nil
 	}
-	log := s.peers.brokerLogs(r.Context(), v, api.NewBrokerLogQuery(v, group, topics...))
+	log := s.peers.brokerLogs(r.Context(), v, convert.BrokerLogQuery(v, group, topics...))
 	if len(log.Events) == 0 {
 		return nil
 	}
-	return log.AddTo(v, group)
+	return convert.WithBrokerLog(&log, v, group)
 }
 
 // brokerLogs returns the events of the peers that respond promptly. A missing line proves nothing, so a peer that fails, or

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/pipeline"
@@ -99,7 +100,7 @@ func notCurrentError(reasons []api.NotCurrent, format string, args ...any) *fail
 // requireMetadata returns an error until the cluster metadata is known. It guards the responses that consist only of
 // metadata.
 func (s *Server) requireMetadata(v *pipeline.View) error {
-	if reasons := api.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 && !v.MetadataKnown() {
+	if reasons := convert.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 && !v.MetadataKnown() {
 		return notCurrentError(reasons, "this request requires the cluster metadata")
 	}
 	return nil

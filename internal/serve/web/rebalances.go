@@ -9,6 +9,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/web/api"
@@ -84,7 +87,7 @@ func (w *rebalancesQuery) own(v *pipeline.View, group string) ([]api.Rebalance, 
 		if len(list) == w.last {
 			break
 		}
-		one := api.NewRebalance(v, r)
+		one := convert.Rebalance(v, r)
 		encoded, err := json.Marshal(one)
 		if err != nil {
 			return nil, err
@@ -154,15 +157,15 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 	}
 	_, exists := v.Group(id)
 	parts := []*api.Rebalances{{
-		Exists: exists, Rebalances: own, Episodes: api.NewGroupEpisodes(v, id),
-		UnobservedEpoch: which.unobservedEpoch(v, id), BrokerLog: api.NewBrokerLog(v, id),
+		Exists: exists, Rebalances: own, Episodes: convert.GroupEpisodes(v, id),
+		UnobservedEpoch: which.unobservedEpoch(v, id), BrokerLog: convert.BrokerLog(v, id),
 	}}
-	covered := api.NewCompleteness(v, s.o.Now())
-	covered.NotCurrent = api.GroupNotCurrent(v, id, s.o.Now())
+	covered := convert.Completeness(v, s.o.Now())
+	covered.NotCurrent = convert.GroupNotCurrent(v, id, s.o.Now())
 	asked.suffices = func() bool {
 		isUnmoved := asked.freshest.MayLead(groupPartition(v, id).Coordinator, asked.partition)
 		return isUnmoved && slices.Contains(covered.OffsetsPartitions, asked.partition) &&
-			which.isSatisfiedBy(api.MergeRebalances(id, parts, which.pick))
+			which.isSatisfiedBy(merge.Histories(id, parts, which.pick))
 	}
 	asked.parsed(covered.OffsetsPartitions, func(a answer) ([]int32, error) {
 		part := new(api.Rebalances)
@@ -170,13 +173,13 @@ func (s *Server) findRebalances(r *http.Request, id string, q url.Values) (*api.
 			return nil, err
 		}
 		parts = append(parts, part)
-		covered.Add(part.Completeness)
+		merge.Completeness(&covered, part.Completeness)
 		return part.OffsetsPartitions, nil
 	}).complete(&covered)
 	if g, found := v.Group(id); found { // other partitions cannot hold its rebalances
 		covered.Loading = slices.DeleteFunc(covered.Loading, func(l api.Loading) bool { return l.Partition != g.Partition })
 	}
-	out := api.MergeRebalances(id, parts, which.pick)
+	out := merge.Histories(id, parts, which.pick)
 	out.Completeness = covered
 	if !isLocal(r) && !out.Exists && len(out.Rebalances) == 0 {
 		return nil, unknownGroup(v, out)
@@ -192,7 +195,7 @@ func unknownGroup(v *pipeline.View, a *api.Rebalances) error {
 	}
 	if len(a.Missing)+len(a.Loading) == 0 {
 		f := noGroup(v, a.Group)
-		f.details = append(a.BrokerLog.Refusals(), f.details...)
+		f.details = append(describe.Refusals(a.BrokerLog), f.details...)
 		return f
 	}
 	f := fail(http.StatusServiceUnavailable, codeIncomplete,

@@ -8,6 +8,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -24,17 +27,17 @@ func (s *Server) addGroupProblems(r *http.Request, id subject.ID, d *api.Subject
 	if err != nil {
 		return err
 	}
-	selected, describe, err := s.selectGroups(r, q, new(api.Filter), s.describeListed)
+	selected, describeGroup, err := s.selectGroups(r, q, new(groupfilter.Filter), s.describeListed)
 	if err != nil {
 		return err
 	}
-	list, err := s.mergePage(r, "/v1/groups", q, p, selected, describe)
+	list, err := s.mergePage(r, "/v1/groups", q, p, selected, describeGroup)
 	if err != nil {
 		return err
 	}
 	// A group's owner that blames a broker also tells the other sidecars, so this query only closes the gap until they have heard.
 	if id.Kind != subject.Broker && slices.ContainsFunc(list.Missing, func(m api.Missing) bool { return !m.Covered }) {
-		d.Diagnosis.AddUnchecked("the problems of consumer groups", "a sidecar that owns some groups is missing")
+		describe.AddUnchecked(&d.Diagnosis, "the problems of consumer groups", "a sidecar that owns some groups is missing")
 	}
 	for _, encoded := range list.groups {
 		var g struct { // the fields of an api.Group
@@ -44,7 +47,7 @@ func (s *Server) addGroupProblems(r *http.Request, id subject.ID, d *api.Subject
 		if err := json.Unmarshal(encoded.json, &g); err != nil {
 			return err
 		}
-		d.AddGroup(g.Group, &g.Diagnosis)
+		describe.AddGroup(d, g.Group, &g.Diagnosis)
 	}
 	return nil
 }
@@ -57,9 +60,9 @@ func (s *Server) addSettlingIncident(v *pipeline.View, group string, d *api.Diag
 	now := s.o.Now()
 	var recent []api.Incident
 	for _, i := range v.Incidents.Of(group) {
-		if i.IsOpen() || now.Sub(time.UnixMilli(i.ClosedAt)) < api.SettlingTime {
-			recent = append(recent, api.NewIncident(i, now))
+		if i.IsOpen() || now.Sub(time.UnixMilli(i.ClosedAt)) < describe.SettlingTime {
+			recent = append(recent, convert.Incident(i, now))
 		}
 	}
-	d.SetSettlingIncident(recent, now)
+	describe.SetSettlingIncident(d, recent, now)
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -37,7 +38,7 @@ type relay struct {
 	missing  []api.Missing // as last sent to the client
 	// forwarded records the rank of each change or rebalance when it was last forwarded. When the map is full, it
 	// replaces older and a new one is started.
-	forwarded, older map[any]api.Rank
+	forwarded, older map[any]merge.Rank
 }
 
 // peerEvent is an event from a peer. A non-nil err marks the end of the peer's stream. If event and err are both nil,
@@ -51,7 +52,7 @@ type peerEvent struct {
 func newRelay(c *client) *relay {
 	return &relay{
 		client: c, incoming: make(chan peerEvent), reading: make(map[peer]bool), failed: make(map[peer]error),
-		forwarded: make(map[any]api.Rank),
+		forwarded: make(map[any]merge.Rank),
 	}
 }
 
@@ -105,20 +106,20 @@ func (r *relay) reportMissing(v *pipeline.View, out *eventWriter) {
 // isNew reports whether event adds information to the events already forwarded, and if so records it.
 func (r *relay) isNew(event any) bool {
 	var key any
-	var rank api.Rank
+	var rank merge.Rank
 	switch e := event.(type) {
 	case *api.Change:
 		key = api.ChangeID{Offset: e.Offset, Timestamp: e.Timestamp}
 	case *api.Rebalance:
-		key, rank = e.ID, e.Rank()
+		key, rank = e.ID, merge.RankOf(e)
 	}
-	for _, seen := range []map[any]api.Rank{r.forwarded, r.older} {
+	for _, seen := range []map[any]merge.Rank{r.forwarded, r.older} {
 		if earlier, ok := seen[key]; ok && !rank.Above(earlier) {
 			return false
 		}
 	}
 	if len(r.forwarded) == relayMemory {
-		r.forwarded, r.older = make(map[any]api.Rank), r.forwarded
+		r.forwarded, r.older = make(map[any]merge.Rank), r.forwarded
 	}
 	r.forwarded[key] = rank
 	return true

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/answer/report"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/platform/fault"
@@ -41,7 +42,7 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 			return nil, err
 		}
 		if only.Kind == subject.Cluster {
-			f.Subject = i.About()
+			f.Subject = subject.OfIncident(i)
 		}
 		f.Incidents, period = []api.Incident{*i}, periodQuery(min(i.Start-beforeIncident, report.CauseTime(i)), i.KnownUntil()+afterIncident, nil)
 	}
@@ -57,14 +58,14 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 			return nil, err
 		}
 		sorting.Func(f.Incidents, func(a, b api.Incident) int {
-			return cmp.Or(cmp.Compare(a.Severity, b.Severity), api.CompareIncidents(&b, &a))
+			return cmp.Or(cmp.Compare(a.Severity, b.Severity), merge.CompareIncidents(&b, &a))
 		})
 		f.Incidents = f.Incidents[:min(len(f.Incidents), maxReportedIncidents)]
 	}
 	s.addDetails(r, f)
 	out := &api.Report{Since: t.Since, Until: t.Until, Story: f.Story(), Completeness: t.Completeness}
 	out.Markdown, out.Diagnosis = f.Markdown()
-	out.Incidents, out.ClusterIncidents = api.SplitIncidents(f.Incidents)
+	out.Incidents, out.ClusterIncidents = merge.SplitIncidents(f.Incidents)
 	return out, nil
 }
 
@@ -80,10 +81,10 @@ func (s *Server) incidentsOfPeriod(r *http.Request, f *report.Facts) (all []api.
 			return nil, err
 		}
 		all = append(all, slices.DeleteFunc(others, func(i api.Incident) bool {
-			return !i.Overlaps(t.Since, t.Until) || f.Subject.Kind == subject.Broker && i.About() != f.Subject
+			return !i.Overlaps(t.Since, t.Until) || f.Subject.Kind == subject.Broker && subject.OfIncident(&i) != f.Subject
 		})...)
 	}
-	all = append([]api.Incident{}, api.WithoutEffects(all)...)
+	all = append([]api.Incident{}, merge.WithoutEffects(all)...)
 	f.Total += len(all)
 	return all, nil
 }
@@ -93,7 +94,7 @@ func (s *Server) findClusterIncidents(r *http.Request, q url.Values) ([]api.Inci
 	q.Set("subjects", "all")
 	q.Set("limit", strconv.Itoa(maxLimit))
 	list, err := s.findIncidents(r, q)
-	_, others := api.SplitIncidents(list.Incidents)
+	_, others := merge.SplitIncidents(list.Incidents)
 	return others, err
 }
 
@@ -121,7 +122,7 @@ func (s *Server) findIncident(r *http.Request, q url.Values) (*api.Incident, err
 		if err != nil {
 			return nil, err
 		}
-		list.Incidents = api.WithoutEffects(api.JoinIncidents(list.Incidents, others))
+		list.Incidents = merge.WithoutEffects(merge.Incidents(list.Incidents, others))
 	}
 	wasOpen := func(i api.Incident) bool { return i.Overlaps(api.Time(at), api.Time(at)) }
 	// A warning that accompanies or follows an outage is not what the user means.

@@ -7,19 +7,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/web/api"
 )
 
 // selection holds the parameters that peers of earlier releases ignore. The zero value selects all groups.
 type selection struct {
-	selector *api.Selector
+	selector *groupfilter.Selector
 	topic    string
 }
 
 // parseSelector parses the parameters that select groups by their findings and labels. Each may be repeated.
-func parseSelector(q url.Values) (*api.Selector, error) {
+func parseSelector(q url.Values) (*groupfilter.Selector, error) {
 	list := func(name string) string { return strings.Join(q[name], ",") }
-	selector, err := api.ParseSelector(list("severity"), list("kind"), list("label"))
+	selector, err := groupfilter.ParseSelector(list("severity"), list("kind"), list("label"))
 	if err != nil {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
 	}
@@ -28,7 +29,7 @@ func parseSelector(q url.Values) (*api.Selector, error) {
 
 // reselect marks the groups in a peer's part of a page that the selector rejects, because a peer of an earlier release
 // ignores the selector. The marked groups must take part in the merge, since they show how far the peer's list reaches.
-func (l *groupList) reselect(selector *api.Selector, from peer) error {
+func (l *groupList) reselect(selector *groupfilter.Selector, from peer) error {
 	if selector == nil {
 		return nil
 	}

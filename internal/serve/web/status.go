@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -64,25 +66,25 @@ func addPeerStatus(out *api.Status, p peer, part *api.Status, roles *outcome) {
 			rejected, kafka.OffsetsTopic)})
 	}
 	if p.broker == roles.Cluster.Broker {
-		out.TakeCluster(part)
+		merge.TakeCluster(out, part)
 	}
 	out.Peers = append(out.Peers, part.Peer(p.broker, p.host))
-	out.AddPeer(part)
+	merge.AddPeer(out, part)
 }
 
 func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 	now, checker := s.o.Now(), s.checker(v)
 	out := &api.Status{
 		NodeID:         api.Node(v.NodeID),
-		Metadata:       api.NewMetadataStatus(v, call(s.o.MetadataSource), now),
-		Groups:         api.NewGroupsStatus(v, s.o.GroupsSource, now),
-		Kafka:          api.NewKafkaStatus(v.Image),
+		Metadata:       convert.MetadataStatus(v, call(s.o.MetadataSource), now),
+		Groups:         convert.GroupsStatus(v, s.o.GroupsSource, now),
+		Kafka:          convert.KafkaStatus(v.Image),
 		NotCurrent:     attributedNotCurrent(v, now),
 		Peers:          []api.PeerStatus{},
-		OpenRebalances: api.NewOpenRebalances(v),
-		Busiest:        api.NewBusiest(v, now),
-		Attention:      api.NewAttention(v, checker),
-		RecentChanges:  api.NewRecentChanges(v),
+		OpenRebalances: convert.OpenRebalances(v),
+		Busiest:        convert.Busiest(v, now),
+		Attention:      convert.Attention(v, checker),
+		RecentChanges:  convert.RecentChanges(v),
 		Version:        s.o.Version,
 	}
 	if a := out.Attention; a != nil {
@@ -92,7 +94,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		}
 	}
 	if rules := s.o.GroupRules(); rules != nil {
-		out.IgnoredGroups = api.NewIgnoredGroups(v, checker, func(id string) bool { return rules.For(id).Ignore })
+		out.IgnoredGroups = convert.IgnoredGroups(v, checker, func(id string) bool { return rules.For(id).Ignore })
 	}
 	if s.o.Lag() != nil {
 		out.Lag = summarizeLag(checker)
@@ -101,11 +103,11 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		if h := s.healthOf(v); h != nil {
 			found, _ := checker.CheckSubject(subject.OfCluster())
 			found.Findings = slices.DeleteFunc(found.Findings, func(f diagnose.Finding) bool { return f.Severity == diagnose.Info })
-			out.Health, out.Findings = api.NewHealth(v, h), api.NewDiagnosis(found).Findings
+			out.Health, out.Findings = convert.Health(v, h), convert.Diagnosis(found).Findings
 		}
 	}
 	out.Reasons, out.Warnings, out.Quarantined = s.reasons(v), s.warnings(v), s.quarantined()
-	out.Groups.Counts = api.NewCounts(v)
+	out.Groups.Counts = convert.Counts(v)
 	out.Ready = len(out.Reasons) == 0
 	if id := call(s.o.ClusterID); id != "" {
 		out.ClusterID = &id
@@ -119,10 +121,10 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		}
 	}
 	if s.o.AccessLevel != nil {
-		out.SetAccess(s.o.AccessLevel())
+		convert.SetAccess(out, s.o.AccessLevel())
 	}
 	if s.o.Store != nil {
-		out.Store = api.NewStoreStatus(s.o.Store())
+		out.Store = convert.StoreStatus(s.o.Store())
 	}
 	return out
 }
@@ -130,7 +132,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 // summarizeLag returns the same as api.SummarizeLag for all groups, but only counts the healthy ones.
 func summarizeLag(checker *diagnose.Checker) *api.LagStatus {
 	unverified, numHealthy := checker.Triage()
-	summary := api.SummarizeLag(checker.BriefLagsOf(unverified))
+	summary := convert.SummarizeLag(checker.BriefLagsOf(unverified))
 	if numHealthy > 0 {
 		summary.States[lag.KeepsUp.String()] += numHealthy
 	}
@@ -150,12 +152,12 @@ func (s *Server) brokers(w http.ResponseWriter, r *http.Request) error {
 	if err := s.requireMetadata(v); err != nil {
 		return err
 	}
-	out := api.NewBrokerList(v.Image)
+	out := convert.BrokerList(v.Image)
 	if r.URL.Query().Get("detail") == "true" {
 		now := s.o.Now().UnixMilli()
-		out.AddDetail(v.Image, v.Readings.Snapshot(now), now)
+		convert.AddBrokerDetail(out, v.Image, v.Readings.Snapshot(now), now)
 	}
-	out.NotCurrent = api.MetadataNotCurrent(v, s.o.Now())
+	out.NotCurrent = convert.MetadataNotCurrent(v, s.o.Now())
 	writeJSON(w, http.StatusOK, out)
 	return nil
 }

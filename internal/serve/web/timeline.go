@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/serve/web/internal/timeline"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -35,7 +36,7 @@ func (s *Server) findTimeline(r *http.Request, q url.Values) (*api.Timeline, err
 	v := viewOf(r)
 	asked := s.peers.get(aboutSelectedGroup(r, q), v, "/v1/timeline", q, bytes)
 	parts := []*api.Timeline{timeline.New(v, s.o.Tallies, which)}
-	parts[0].Completeness = api.NewCompleteness(v, now)
+	parts[0].Completeness = convert.Completeness(v, now)
 	roles := asked.parsed(parts[0].OffsetsPartitions, func(a answer) ([]int32, error) {
 		part := new(api.Timeline)
 		err := json.Unmarshal(a.body, part)

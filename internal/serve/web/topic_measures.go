@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -39,7 +40,7 @@ func (s *Server) trafficOf(r *http.Request, v *pipeline.View, topics []image.Top
 	all := make([]*api.TopicTraffic, len(topics))
 	hasBrokers := v.Traffic != nil || s.o.TopicSizes != nil // files and the demo have none
 	for i := 0; hasBrokers && i < len(topics); i++ {
-		all[i] = api.NewTopicTraffic(v, topics[i].Name(), s.o.Now().UnixMilli())
+		all[i] = convert.TopicTraffic(v, topics[i].Name(), s.o.Now().UnixMilli())
 	}
 	return all
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -34,7 +36,7 @@ func (s *Server) topics(w http.ResponseWriter, r *http.Request) error {
 	topics, more := pageOfTopics(v.Image.Topics(), p, matches) // first, so that peers are queried for these topics only
 	users, traffic := s.usersOf(r, v, topics), s.trafficOf(r, v, topics, wantsMeasures(r))
 	out := api.TopicList[json.RawMessage]{Topics: []json.RawMessage{}, Completeness: users.Completeness}
-	describe, bytes := api.NewTopics(v), 0
+	describe, bytes := convert.NewTopics(v), 0
 	for i, t := range topics {
 		encoded, err := json.Marshal(withUsers(describe, t, users, traffic[i]))
 		if err != nil {
@@ -56,7 +58,7 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 	name, v := r.PathValue("topic"), viewOf(r)
 	t, ok := v.Image.Topics().ByName(name)
 	if !ok {
-		if reasons := api.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 {
+		if reasons := convert.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 {
 			return notCurrentError(reasons, "cannot determine whether topic %.300q exists", name)
 		}
 		if v.Image.Provenance().Polled() {
@@ -66,15 +68,15 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 			"no topic %.300q at metadata offset %d", name, v.Image.Provenance().Offset)
 	}
 	users, traffic := s.usersOf(r, v, []image.Topic{t}), s.trafficOf(r, v, []image.Topic{t}, wantsMeasures(r))
-	writeJSON(w, http.StatusOK, api.OneTopic{Topic: withUsers(api.NewTopics(v), t, users, traffic[0]), Completeness: users.Completeness})
+	writeJSON(w, http.StatusOK, api.OneTopic{Topic: withUsers(convert.NewTopics(v), t, users, traffic[0]), Completeness: users.Completeness})
 	return nil
 }
 
-func withUsers(describe *api.Topics, t image.Topic, users *api.SubscriptionList, traffic *api.TopicTraffic) *api.Topic {
+func withUsers(describe *convert.Topics, t image.Topic, users *api.SubscriptionList, traffic *api.TopicTraffic) *api.Topic {
 	out := describe.Topic(t, users.Topics[t.Name()])
 	out.OffsetsOnlyGroups, out.Traffic = users.OffsetsOnly[t.Name()], traffic
 	if users.Sizes != nil {
-		out.Size = users.Sizes.Of(t)
+		out.Size = convert.TopicSize(users.Sizes, t)
 	}
 	return out
 }
@@ -109,7 +111,7 @@ func byName(a, b image.Topic) int { return cmp.Compare(a.Name(), b.Name()) }
 // sizes if they are requested. The topics must be sorted by name.
 func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic) *api.SubscriptionList {
 	all := &api.SubscriptionList{
-		Topics: make(api.Subscriptions), OffsetsOnly: make(api.Subscriptions), Completeness: api.NewCompleteness(v, s.o.Now()),
+		Topics: make(api.Subscriptions), OffsetsOnly: make(api.Subscriptions), Completeness: convert.Completeness(v, s.o.Now()),
 	}
 	if len(topics) == 0 {
 		return all
@@ -130,19 +132,19 @@ func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic
 			return nil, err
 		}
 		parts[a.peer.broker] = parsed
-		all.Add(parsed.Completeness)
+		merge.Completeness(&all.Completeness, parsed.Completeness)
 		return parsed.OffsetsPartitions, nil
 	})
 	roles.complete(&all.Completeness)
 	// The topics themselves come from this sidecar, whatever its role.
-	all.NotCurrent = api.JoinNotCurrent(api.MetadataNotCurrent(v, s.o.Now()), all.NotCurrent)
+	all.NotCurrent = merge.NotCurrent(convert.MetadataNotCurrent(v, s.o.Now()), all.NotCurrent)
 	for broker, part := range parts {
 		if all.Sizes != nil {
-			all.Sizes.Add(part.Sizes)
+			merge.LeaderSizes(all.Sizes, part.Sizes)
 		}
 		if !roles.Superseded(broker) {
-			all.Topics.Add(part.Topics)
-			all.OffsetsOnly.Add(part.OffsetsOnly)
+			merge.Subscriptions(all.Topics, part.Topics)
+			merge.Subscriptions(all.OffsetsOnly, part.OffsetsOnly)
 		}
 	}
 	return all
@@ -151,14 +153,14 @@ func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic
 // ownUsers returns this sidecar's groups that use the topics from first to last inclusive.
 func (s *Server) ownUsers(v *pipeline.View, first, last string) *api.SubscriptionList {
 	return &api.SubscriptionList{
-		Topics:       api.NewSubscriptions(v, first, last),
+		Topics:       convert.Subscriptions(v, first, last),
 		OffsetsOnly:  s.topicUsers(v).OffsetsOnly(first, last),
-		Completeness: api.NewCompleteness(v, s.o.Now()),
+		Completeness: convert.Completeness(v, s.o.Now()),
 	}
 }
 
-func (s *Server) topicUsers(v *pipeline.View) *api.TopicUsers {
-	return api.NewTopicUsers(v, s.o.Commits, s.o.Lag())
+func (s *Server) topicUsers(v *pipeline.View) *convert.TopicUsers {
+	return convert.NewTopicUsers(v, s.o.Commits, s.o.Lag())
 }
 
 // subscriptions serves /v1/subscriptions, through which peers fetch this sidecar's groups by topic. The query parameters "first"

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/platform/textfile"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/whatif"
@@ -65,17 +67,17 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		if !concerned {
 			return nil, api.ReadAt{}
 		}
-		one := api.NewPrediction(v, g, prediction)
+		one := convert.Prediction(v, g, prediction)
 		return one, one.ReadAt
 	})
 	if err != nil {
 		return err
 	}
-	own.Completeness = api.NewCompleteness(v, s.o.Now())
+	own.Completeness = convert.Completeness(v, s.o.Now())
 	own.Missing = append(own.Missing, s.hiddenByACLs(v)...)
 	parts := []*groupList{own}
 	details := map[kafka.NodeID]*whatifDetails{v.NodeID: {
-		Harm: api.NewHarm(v, plan), Examined: api.NewExamined(v), DeletedTopics: s.topicUsers(v).Deleting(changes),
+		Harm: convert.Harm(v, plan), Examined: convert.Examined(v), DeletedTopics: s.topicUsers(v).Deleting(changes),
 	}}
 	if !p.hasAfter {
 		s.measurePlan(r, v, plan, changes, details[v.NodeID])
@@ -93,13 +95,13 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		return part.OffsetsPartitions, nil
 	})
 	page, harm := roles.page(parts, p), details[roles.Cluster.Broker].Harm
-	examined, deleted := []api.Examined{}, api.NewDeletedTopics(changes)
+	examined, deleted := []api.Examined{}, convert.DeletedTopics(changes)
 	for broker, d := range details {
 		if !roles.Superseded(broker) {
-			deleted = api.JoinDeletedTopics(deleted, d.DeletedTopics)
+			deleted = merge.DeletedTopics(deleted, d.DeletedTopics)
 		}
 		rejected := roles.Rejected(broker)
-		examined = api.JoinExamined(examined, slices.DeleteFunc(d.Examined, func(e api.Examined) bool {
+		examined = merge.Examined(examined, slices.DeleteFunc(d.Examined, func(e api.Examined) bool {
 			return slices.Contains(rejected, e.OffsetsPartition)
 		}))
 	}
@@ -180,7 +182,7 @@ func (s *Server) newPlan(v *pipeline.View, changes []whatif.Change) (*whatif.Pla
 	plan, err := whatif.Cluster{Image: v.Image, BrokerConfigs: v.BrokerConfigs, History: v.Changes(math.MaxInt64)}.Plan(changes)
 	switch {
 	case errors.Is(err, whatif.ErrNotFound):
-		if reasons := api.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 {
+		if reasons := convert.MetadataNotCurrent(v, s.o.Now()); len(reasons) > 0 {
 			return nil, notCurrentError(reasons,
 				"the plan names a topic, partition or broker that is not in the last known metadata")
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/whatif"
@@ -57,7 +58,7 @@ func (s *Server) stoppedApplications(v *pipeline.View, plan *whatif.Plan, change
 		}
 		add(safety.Rekeyed(g.Group, plan, changes, func(topic string) bool { return users.Use(g, topic) != "" }))
 		if p, isAffected := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer}); isAffected {
-			add(safety.Stopped(api.NewPrediction(v, g, p)))
+			add(safety.Stopped(convert.Prediction(v, g, p)))
 			add(safety.Blocked(g.Group, changes))
 		}
 	}
@@ -106,8 +107,8 @@ func (s *Server) copying(ctx context.Context, v *pipeline.View, changes []whatif
 func (s *Server) checkCluster(v *pipeline.View, plan *whatif.Plan, changes []whatif.Change) []api.SafetyCheck {
 	found, _ := s.checker(v).CheckSubject(subject.OfCluster())
 	c := safety.Cluster{
-		Image: v.Image, Configs: v.Configs(), Health: s.healthOf(v), Quorum: api.QuorumOf(v), HasQuorum: true,
-		Findings: found.Findings, IsCurrent: len(api.MetadataNotCurrent(v, s.o.Now())) == 0,
+		Image: v.Image, Configs: v.Configs(), Health: s.healthOf(v), Quorum: convert.QuorumOf(v), HasQuorum: true,
+		Findings: found.Findings, IsCurrent: len(convert.MetadataNotCurrent(v, s.o.Now())) == 0,
 		Now: s.o.Now().UnixMilli(), QueriesBrokers: s.o.TopicSizes != nil,
 	}
 	if s.o.AccessLevel != nil {
@@ -138,7 +139,7 @@ func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, 
 			empty[topic] += partitions
 		}
 		if f.Copying != nil && broker != v.NodeID {
-			f.Copying.Add(d.Copying)
+			safety.AddCopying(f.Copying, d.Copying)
 		}
 	}
 	topics := existingTopics(v.Image, f.Deleted)

@@ -20,7 +20,7 @@ import (
 // violations returns the results of a simulation that are not safe, apart from those about the quorum, which no assumption affects.
 func (c *Cluster) violations(simulated *whatif.Plan, p plan) []check {
 	outages, _ := simulated.Outages(c.Configs.Told)
-	facts := Facts{Harm: api.Harm{Outages: api.NewOutages(outages)}}
+	facts := Facts{Harm: api.Harm{Outages: whatif.OutagesToAPI(outages)}}
 	all := slices.Concat(lostMessages(simulated, p), facts.outages(), lastCopies(simulated, p))
 	return slices.DeleteFunc(all, func(one check) bool { return one.Verdict != Unsafe })
 }

@@ -19,7 +19,7 @@ func (f *Facts) outages() (all []check) {
 	for i := range f.Outages {
 		o := &f.Outages[i]
 		text, advice := OutageSummary(o, f.Examined, f.isComplete()), humanize.Escape(o.Advice)
-		switch o.Kind {
+		switch whatif.OutageKind(o.Kind) {
 		case whatif.QuorumLost:
 			all = append(all, unsafe(quorum, text, advice))
 		case whatif.ReassignmentWaits:
@@ -42,7 +42,7 @@ func (f *Facts) outages() (all []check) {
 // OutageSummary describes an outage. It counts the affected groups only if isComplete is true, which means that examined covers the
 // whole cluster and is current.
 func OutageSummary(o *api.Outage, examined []api.Examined, isComplete bool) string {
-	facts := wording.PredictedOutage{Kind: string(o.Kind), Partitions: o.Partitions.Count, Until: o.Until}
+	facts := wording.PredictedOutage{Kind: o.Kind, Partitions: o.Partitions.Count, Until: o.Until}
 	for _, p := range o.Partitions.First {
 		facts.Listed = append(facts.Listed, p.Partition)
 	}

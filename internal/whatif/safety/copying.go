@@ -115,7 +115,7 @@ func NewCopying(copies, competing []Copy, sizes map[lag.Partition]int64, configs
 			part.Brokers[0].ReceivedBytes, part.Brokers[0].ReceivingSeconds = size, seconds(followerRate)
 			part.Brokers = append(part.Brokers, api.CopyingBroker{Broker: c.From, SendingSeconds: seconds(leaderRate)})
 		}
-		out.Add(part)
+		AddCopying(out, part)
 	}
 	for _, c := range competing {
 		b := out.Broker(c.To)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
@@ -83,7 +84,7 @@ func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
 		}
 		all = append(all, unknown(writes, text, "confirm that its producers have stopped"))
 	case traffic.LastWriteMaxAgeMs != nil && *traffic.LastWriteMinAgeMs < recentWrite:
-		all = append(all, unsafe(writes, topic+" is still in use. Its last write was "+traffic.DescribeLastWrite(),
+		all = append(all, unsafe(writes, topic+" is still in use. Its last write was "+describe.LastWrite(traffic),
 			"stop its producers, and wait for "+humanize.Seconds(recentWrite)))
 	case *traffic.LastWriteMinAgeMs < recentWrite:
 		all = append(all, unknown(writes, "kraftside has watched "+topic+" for only "+humanize.Seconds(*traffic.LastWriteMinAgeMs)+

@@ -5,7 +5,6 @@ import (
 
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/whatif"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // This file checks that no election or unregistration loses messages. deletion.go covers deleted topics.
@@ -15,7 +14,7 @@ func lostMessages(simulated *whatif.Plan, p plan) (all []check) {
 		return nil
 	}
 	for _, l := range simulated.MessageLosses() {
-		affected := api.PlannedCount(l.Partitions, l.First)
+		affected := whatif.PlannedCount(l.Partitions, l.First)
 		partitions := humanize.Count(l.Partitions, "partition")
 		switch l.Kind {
 		case whatif.UncleanElection:

@@ -57,7 +57,7 @@ func lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 // leave no redundancy.
 func (f *Facts) durability() (all []check) {
 	for i := range f.DurabilityLosses {
-		if l := &f.DurabilityLosses[i]; l.Kind == whatif.ReplicasBelowMinISR {
+		if l := &f.DurabilityLosses[i]; l.Kind == string(whatif.ReplicasBelowMinISR) {
 			all = append(all, unsafe(redundancy, describeLoss(l), "keep more replicas, or first lower min.insync.replicas"))
 		}
 	}

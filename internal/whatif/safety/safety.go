@@ -278,7 +278,7 @@ func (f *Facts) limits() (all []string) {
 
 func (f *Facts) costs() (all []string) {
 	for i := range f.DurabilityLosses {
-		if l := &f.DurabilityLosses[i]; l.Kind != whatif.ReplicasBelowMinISR {
+		if l := &f.DurabilityLosses[i]; l.Kind != string(whatif.ReplicasBelowMinISR) {
 			all = append(all, humanize.Sentence(describeLoss(l)))
 		}
 	}

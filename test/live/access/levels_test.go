@@ -236,8 +236,8 @@ func requireEqualHashes(t *testing.T, a, b *sidecar) {
 				if err != nil {
 					return err
 				}
-				if g.MetadataHash.Verdict != topichash.Match {
-					return fmt.Errorf("the verdict is %s", g.MetadataHash.Verdict)
+				if g.MetadataHash.Verdict != string(topichash.Match) {
+					return fmt.Errorf("the verdict is %s", topichash.Verdict(g.MetadataHash.Verdict))
 				}
 				hashes = append(hashes, *g.MetadataHash.Computed)
 			}

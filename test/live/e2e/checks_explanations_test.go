@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -57,7 +58,7 @@ func asLogged(v *pipeline.View, group string, list []api.Rebalance) []api.Rebala
 		if i := slices.IndexFunc(list, func(r api.Rebalance) bool { return r.ID == kept.ID.String() }); i >= 0 {
 			r := *kept
 			r.SeenAt, r.Recovery = 0, nil
-			logged := api.NewRebalance(v, &r)
+			logged := convert.Rebalance(v, &r)
 			list[i].DurationMs, list[i].DurationPartial = logged.DurationMs, logged.DurationPartial
 			list[i].Cost, list[i].Pauses = logged.Cost, logged.Pauses
 		}

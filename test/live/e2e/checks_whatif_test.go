@@ -114,9 +114,9 @@ func (o outcome) compare(p api.Prediction) *mismatch {
 		return &mismatch{otherEnd, fmt.Sprintf("the application crashed: %t", o.Crashed)}
 	case o.Crashed:
 		return nil // the number of retries before the crash is up to the application
-	case n > 0 && (p.Bumps.Max == 0 || p.Bump == whatif.AtNextEvent):
+	case n > 0 && (p.Bumps.Max == 0 || p.Bump == string(whatif.AtNextEvent)):
 		return &mismatch{missedGroup, count}
-	case n == 0 && p.Bump == whatif.Certain:
+	case n == 0 && p.Bump == string(whatif.Certain):
 		return &mismatch{falseCertain, count}
 	case n < p.Bumps.Min || n > p.Bumps.Max:
 		return &mismatch{outsideRange, count}

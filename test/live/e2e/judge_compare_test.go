@@ -28,7 +28,7 @@ func (j *judge) compare(predicted map[string]api.Prediction, before *clusterBefo
 	for _, g := range j.groups {
 		p, came := predicted[g.id], j.log.rebalances(g.id)[before.rebalances[g.id]:]
 		j.score.count(groupsJudged, g.form)
-		j.score.count(predictions, fmt.Sprintf("%s, rebalanced: %t", cmp.Or(p.Bump, whatif.No), len(came) > 0))
+		j.score.count(predictions, fmt.Sprintf("%s, rebalanced: %t", cmp.Or(whatif.Bump(p.Bump), whatif.No), len(came) > 0))
 		if len(came) > 0 {
 			rebalanced++
 			details[detailOf(p.Moves)] = true

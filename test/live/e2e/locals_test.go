@@ -12,6 +12,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -165,7 +166,7 @@ func getGroups(t testing.TB, address, path string) (text string) {
 		if h := g.MetadataHash.Computed; h != nil {
 			computed = fmt.Sprint(*h)
 		}
-		text += fmt.Sprintf("%s %s epoch %d stored %s computed %s %s\n", g.Type, g.Group, g.Epoch, stored, computed, g.MetadataHash.Verdict)
+		text += fmt.Sprintf("%s %s epoch %d stored %s computed %s %s\n", g.Type, g.Group, g.Epoch, stored, computed, topichash.Verdict(g.MetadataHash.Verdict))
 	}
 	return text
 }

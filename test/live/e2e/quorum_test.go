@@ -14,10 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // controllerKilled checks that a metadata change written after a controller failover is observed normally.
@@ -58,7 +58,7 @@ func (c *fixture) leaderLost(t *testing.T, stop func(int32) error) {
 // awaitVoters waits until the sidecar reports that the stopped controllers are not fetching, and the others are up.
 func (c *fixture) awaitVoters(t *testing.T, stopped ...int32) {
 	eventually(t, "the state of the voters is known", func() error {
-		q := api.QuorumOf(c.all.View())
+		q := convert.QuorumOf(c.all.View())
 		if len(q.Voters) != len(c.ControllerIDs()) {
 			return fmt.Errorf("the voters are %v", q.Voters)
 		}

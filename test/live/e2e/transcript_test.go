@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -40,7 +41,7 @@ func (s sceneName) tell(b *strings.Builder, r *api.Rebalance) {
 		case h.Before != nil:
 			change = "changed"
 		}
-		fmt.Fprintf(b, "  hash %s, %s\n", change, h.Verdict)
+		fmt.Fprintf(b, "  hash %s, %s\n", change, topichash.Verdict(h.Verdict))
 	}
 	if r.CompletedAt == nil && r.SupersededBy == nil {
 		b.WriteString("  open\n")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -64,7 +65,7 @@ func (l *ledger) retained() (list []api.Rebalance) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	perGroup := map[string]int{}
-	all := slices.SortedFunc(maps.Values(l.seen), func(a, b api.Rebalance) int { return api.NewestFirst(&a, &b) })
+	all := slices.SortedFunc(maps.Values(l.seen), func(a, b api.Rebalance) int { return merge.NewestFirst(&a, &b) })
 	for _, r := range all[:min(len(all), maxRebalances*4/5)] {
 		if perGroup[r.Group]++; perGroup[r.Group] <= rebalance.DefaultLimits.PerGroup*4/5 {
 			list = append(list, r)

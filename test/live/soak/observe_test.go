@@ -51,7 +51,7 @@ func (s *soak) observe(g *tasks) {
 				if !s.oracle.coordinates(id, group) || !caughtUp[groups.PartitionFor(group, offsetsPartitions)] {
 					continue
 				}
-				if f := describe(ctx, broker, id, group); f != nil {
+				if f := describeSample(ctx, broker, id, group); f != nil {
 					// A state may have come and gone since the previous sample, unless the epoch is the same.
 					if epoch, known := f["epoch"]; !known || epoch != previous[group] {
 						f["stable"], previous[group] = span{0, 1}, epoch
@@ -304,9 +304,9 @@ func groupFacts(kind, state string, coordinator, epoch int32, members []string) 
 	return f
 }
 
-// describe queries a group's coordinator. It returns nil if the group's state is unknown, which includes a classic
+// describeSample queries a group's coordinator. It returns nil if the group's state is unknown, which includes a classic
 // group during a rebalance, because its membership is not settled until the rebalance ends.
-func describe(ctx context.Context, broker *kgo.Broker, id int32, group string) facts {
+func describeSample(ctx context.Context, broker *kgo.Broker, id int32, group string) facts {
 	var (
 		code    int16
 		state   string

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/test/harness/groupmember"
 	"github.com/kraftside/kraftside/web/api"
@@ -277,7 +278,7 @@ func (s *soak) checkOutage(v *service, o outage, incidents []api.Incident, messa
 		first := i.Phases[0].Kind
 		beganAsChurn := first == "rebalanceStorm" || first == "memberTimeouts" && s.sessionExpiredAt(v.group, timeOf(i.Start))
 		if beganAsChurn && timeOf(i.Start).Before(o.from.Add(-time.Minute)) {
-			assert.Contains(s.t, i.Story(), "during an incident of", name)
+			assert.Contains(s.t, describe.Story(i), "during an incident of", name)
 			assert.True(s.t, slices.ContainsFunc(i.Phases, func(p api.IncidentPhase) bool {
 				return p.Kind == story && timeOf(p.At).After(o.from) && timeOf(p.At).Sub(o.from) <= pagedAfter+time.Second
 			}), "%s has a phase that began between the fault and the notification", name)

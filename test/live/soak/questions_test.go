@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -74,7 +75,7 @@ func askStatus(c *sidecar, _ *rand.Rand) ([]claim, error) {
 		f[leaderlessWithout(int32(r.Broker))] = exactly(r.Leaderless.Count)
 		f[underMinISRWithout(int32(r.Broker))] = exactly(r.UnderMinISR.Count)
 	}
-	count := facts{"exists": exactly(status.TotalCounts().Groups)}
+	count := facts{"exists": exactly(merge.TotalCounts(&status).Groups)}
 	return []claim{{subject: cluster, facts: f}, {subject: allGroups, facts: count}}, nil
 }
 
@@ -84,7 +85,7 @@ func askWhatif(c *sidecar, r *rand.Rand) ([]claim, error) {
 	result, err := fetch[api.Whatif[api.Prediction]](c, "/v1/whatif", plan)
 	f := facts{leaderlessWithout(id): {}, underMinISRWithout(id): {}}
 	for _, o := range result.Outages {
-		switch n := o.Partitions.Count; o.Kind {
+		switch n := o.Partitions.Count; whatif.OutageKind(o.Kind) {
 		case whatif.Leaderless, whatif.NoCoordinator:
 			f.add(leaderlessWithout(id), n, n)
 		case whatif.UnderMinISR, whatif.CoordinatorUnderMinISR:

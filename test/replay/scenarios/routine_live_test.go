@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
 	"github.com/kraftside/kraftside/test/harness/launch"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
@@ -148,7 +149,7 @@ func (p *patient) liveRoutinely(delay minute) {
 		peak, restartPeak, e.Health)
 	assert.Less(p.t, restartPeak, longRestart, "the time lag must not come from a stale replica")
 	for _, i := range e.Incidents {
-		p.t.Errorf("%s incident at %s, for %s: %s", i.Severity, time.UnixMilli(int64(i.Start)).Sub(p.origin).Round(time.Second), i.Lasted(), i.Finding.Summary)
+		p.t.Errorf("%s incident at %s, for %s: %s", i.Severity, time.UnixMilli(int64(i.Start)).Sub(p.origin).Round(time.Second), describe.Lasted(&i), i.Finding.Summary)
 	}
 	assert.Len(p.t, e.Group.Members, len(members), "the program must still be running")
 	time.Sleep(3 * askInterval) // until the other programs have been checked

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -157,5 +158,5 @@ func stateOf(t *testing.T, client *http.Client, s Subject) string {
 	if get(t, client, "/v1/groups/"+url.PathEscape(s.Name), &g); g == nil {
 		return ""
 	}
-	return api.NewAnswer(humanize.Clock{Now: time.Now()}, &api.AnswerFacts{Group: s.Name, Now: g}).State
+	return describe.Answer(humanize.Clock{Now: time.Now()}, &describe.AnswerFacts{Group: s.Name, Now: g}).State
 }

@@ -113,8 +113,6 @@ func (s source) refusesOurs(ours string) string {
 		return ""
 	case isForTests(ours):
 		return "it is for tests"
-	case s.dir == "web/api": // until it is plain types
-		return ""
 	case to > from:
 		return fmt.Sprintf("the %s layer is above the %s layer", layers[to].name, layers[from].name)
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -53,7 +54,7 @@ func Join(parts []*api.Timeline, bytes int) *api.Timeline {
 		}
 	}
 	joinSpans(out, parts, bytes/8)
-	events = api.WithoutFragments(api.JoinOffsetEvents(events))
+	events = merge.WithoutFragments(merge.OffsetEvents(events))
 	out.OffsetEvents = truncateToSize(events, bytes/8, eventSize)
 	out.MoreOffsetEvents = max(out.MoreOffsetEvents, len(events)-len(out.OffsetEvents))
 	out.Lanes = truncateToSize(sorting.Collect(maps.Values(lanes), worstFirst), bytes-bytes/8, laneSize)
@@ -64,7 +65,7 @@ func Join(parts []*api.Timeline, bytes int) *api.Timeline {
 
 // joinRest merges every field of p except the lanes, changes and offset events into dst.
 func joinRest(dst, p *api.Timeline) {
-	dst.Add(p.Completeness)
+	merge.Completeness(&dst.Completeness, p.Completeness)
 	dst.FirstAt = earlier(dst.FirstAt, p.FirstAt)
 	dst.MoreLanes, dst.MoreChanges = max(dst.MoreLanes, p.MoreLanes), max(dst.MoreChanges, p.MoreChanges)
 	dst.MoreOffsetEvents = max(dst.MoreOffsetEvents, p.MoreOffsetEvents)

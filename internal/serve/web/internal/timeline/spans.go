@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/delta"
+	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -21,7 +23,7 @@ func (b *builder) addIncidents(v *pipeline.View) {
 		if !b.q.Selects(record.Group) {
 			continue
 		}
-		if i := api.NewIncident(record, time.UnixMilli(b.q.Now)); i.Overlaps(api.Time(b.q.Since), api.Time(b.q.Until)) {
+		if i := convert.Incident(record, time.UnixMilli(b.q.Now)); i.Overlaps(api.Time(b.q.Since), api.Time(b.q.Until)) {
 			b.Incidents = append(b.Incidents, i)
 		}
 	}
@@ -60,7 +62,7 @@ func joinSpans(out *api.Timeline, parts []*api.Timeline, bytes int) {
 		incidents, out.Outages = append(incidents, p.Incidents...), append(out.Outages, p.Outages...)
 		out.MoreIncidents = max(out.MoreIncidents, p.MoreIncidents)
 	}
-	incidents = api.JoinIncidents(incidents)
+	incidents = merge.Incidents(incidents)
 	sorting.StableFunc(incidents, func(a, b api.Incident) int {
 		isOver := map[bool]int{false: 1}
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), isOver[a.Ongoing]-isOver[b.Ongoing])

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -41,7 +42,7 @@ func New(v *pipeline.View, tallies Tallies, q Question) *api.Timeline {
 	b.addChanges(v)
 	b.addIncidents(v)
 	b.addOutages(v)
-	b.OffsetEvents = api.NewOffsetEvents(v, func(group string, e *groups.OffsetEvent) bool {
+	b.OffsetEvents = convert.OffsetEvents(v, func(group string, e *groups.OffsetEvent) bool {
 		return q.Since <= e.Last && e.First <= q.Until && q.Selects(group)
 	})
 	if tallies != nil {
@@ -104,7 +105,7 @@ func extent(r, next *rebalance.Rebalance) (from, until int64) {
 }
 
 func (b *builder) addChanges(v *pipeline.View) {
-	setOffs := api.NewSetOffs(v, func(r *rebalance.Rebalance) bool { return b.lanes[r.Group] != nil })
+	setOffs := convert.NewSetOffs(v, func(r *rebalance.Rebalance) bool { return b.lanes[r.Group] != nil })
 	var unlinked []*history.Entry
 	for e := range v.Changes(math.MaxInt64) {
 		id := api.ChangeID{Offset: kafka.LogOffset(e.Offset), Timestamp: api.Time(e.Time)}

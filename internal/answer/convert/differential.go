@@ -1,0 +1,33 @@
+package convert
+
+import (
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+func newDifferential(r *rootcause.Result) *api.Differential {
+	if r == nil {
+		return nil
+	}
+	d := &api.Differential{Symptom: string(r.Symptom)}
+	if leading := r.Leading(); leading != nil {
+		d.Cause, d.SharedID, d.Proven = &leading.Cause, leading.SharedID, leading.IsProven
+	}
+	for _, c := range r.Candidates {
+		if c.IsSuspect {
+			d.Suspects = append(d.Suspects, c.Cause)
+		}
+		d.Candidates = append(d.Candidates, api.Candidate{
+			Cause: c.Cause, Title: c.Title, Verdict: string(c.Verdict), Evidence: c.Evidence, Confirm: c.Confirm,
+		})
+	}
+	return d
+}
+
+// omitCandidates shortens a finding for a list of groups.
+func omitCandidates(f *api.Finding) {
+	f.Answer, f.Parts, f.Comparison = nil, nil, nil
+	if f.Differential != nil {
+		f.Differential.Candidates = nil
+	}
+}

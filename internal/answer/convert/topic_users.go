@@ -1,0 +1,188 @@
+package convert
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/answer/merge"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/internal/whatif"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// TopicUsers finds the groups that use a topic, including those that only have offsets in it. It covers the groups that its view is
+// responsible for, and is not safe for concurrent use.
+type TopicUsers struct {
+	view    *pipeline.View
+	commits diagnose.CommitsFunc
+	tracker *lag.Tracker
+
+	// These buffers are reused for each group.
+	offsets []groups.CommittedOffset
+	names   []string
+	lag     lag.Group
+}
+
+// NewTopicUsers returns a TopicUsers for v. commits and tracker may be nil.
+func NewTopicUsers(v *pipeline.View, commits diagnose.CommitsFunc, tracker *lag.Tracker) *TopicUsers {
+	return &TopicUsers{view: v, commits: commits, tracker: tracker}
+}
+
+// OffsetsOnly maps the topics from first to last inclusive to the sorted IDs of the groups that have offsets in them, but do not
+// subscribe to them.
+func (u *TopicUsers) OffsetsOnly(first, last string) api.Subscriptions {
+	s := make(api.Subscriptions)
+	for g := range u.view.GroupsFrom("") {
+		if !u.view.Answers(g) {
+			continue
+		}
+		isWanted := func(topic string) bool { return first <= topic && topic <= last && !subscribes(g, topic) }
+		for _, topic := range u.topicsWithOffsets(g, isWanted) {
+			s[topic] = append(s[topic], g.ID)
+		}
+	}
+	return s
+}
+
+// Use returns the value of [Group.UsesTopic], or "" if the group does not use the topic.
+func (u *TopicUsers) Use(g *pipeline.Group, topic string) string {
+	switch {
+	case subscribes(g, topic):
+		return "subscription"
+	case len(u.topicsWithOffsets(g, func(name string) bool { return name == topic })) > 0:
+		return "offsets"
+	}
+	return ""
+}
+
+// Deleting is like NewDeletedTopics, with the groups that use each topic.
+func (u *TopicUsers) Deleting(changes []whatif.Change) []api.DeletedTopic {
+	all := DeletedTopics(changes)
+	if all == nil {
+		return nil
+	}
+	for g := range u.view.GroupsFrom("") {
+		if !u.view.Answers(g) {
+			continue
+		}
+		withOffsets, problem := u.topicsWithOffsets(g, func(string) bool { return true }), u.offsetsProblem(g)
+		for i := range all {
+			name := all[i].Topic
+			_, hasOffsets := slices.BinarySearch(withOffsets, name)
+			mayUse := hasOffsets || problem != "" || subscribes(g, name)
+			if topic, exists := u.view.Image.Topics().ByName(name); exists && mayUse {
+				all[i].Groups = append(all[i].Groups, u.unconsumed(g, topic, problem))
+			}
+		}
+	}
+	for i := range all {
+		merge.SetUnconsumed(&all[i], all[i].Groups)
+	}
+	return all
+}
+
+func subscribes(g *pipeline.Group, topic string) bool {
+	_, found := slices.BinarySearch(g.SubscribedTopics, topic)
+	return found
+}
+
+// topicsWithOffsets returns the sorted names of the wanted topics in which a group has committed offsets or share state. The result
+// is valid until the next call.
+func (u *TopicUsers) topicsWithOffsets(g *pipeline.Group, isWanted func(topic string) bool) []string {
+	names, unwanted := u.names[:0], ""
+	add := func(name string, id kafka.TopicID) {
+		if name == unwanted || len(names) > 0 && names[len(names)-1] == name {
+			return
+		}
+		if !isWanted(name) {
+			unwanted = name
+			return
+		}
+		// An offset can outlive its topic, and then says nothing about a new topic of the same name.
+		if topic, exists := u.view.Image.Topics().ByName(name); exists && (id.IsZero() || id == topic.ID()) {
+			names = append(names, name)
+		}
+	}
+	if u.commits != nil {
+		u.offsets = u.commits(u.offsets[:0], g.Partition, g.ID)
+	}
+	for i := range u.offsets {
+		if o := &u.offsets[i]; o.Offset >= 0 { // clients commit -1 to mean no offset
+			add(o.Topic, o.TopicID)
+		}
+	}
+	if g.Share != nil {
+		for _, t := range g.Share.Initialized {
+			add(t.Topic, t.TopicID)
+		}
+	}
+	if g.Type == groups.Share { // only the tracker has the offsets of a polled share group
+		u.readLag(g)
+		for i := range u.lag.Partitions {
+			add(u.lag.Partitions[i].Topic, kafka.TopicID{})
+		}
+	}
+	slices.Sort(names)
+	u.names = slices.Compact(names)
+	return u.names
+}
+
+// readLag overwrites u.lag with a group's lag. That costs twice as much as reading the group's offsets.
+func (u *TopicUsers) readLag(g *pipeline.Group) {
+	if !u.tracker.ReadGroup(g.ID, &u.lag) {
+		u.lag = lag.Group{Partitions: u.lag.Partitions[:0]}
+	}
+}
+
+// offsetsProblem returns why a group may have offsets in topics that topicsWithOffsets omits, or "".
+func (u *TopicUsers) offsetsProblem(g *pipeline.Group) string {
+	if g.Type == groups.Share && g.Polled {
+		u.readLag(g)
+		if len(u.lag.Partitions) == 0 {
+			return u.lag.Problem
+		}
+	}
+	return g.OffsetsProblem()
+}
+
+// unconsumed counts the messages in a topic that a group has not committed. problem is why its offsets are unknown, or "".
+func (u *TopicUsers) unconsumed(g *pipeline.Group, topic image.Topic, problem string) api.UnconsumedMessages {
+	var messages int64
+	measured := 0
+	u.readLag(g)
+	for i := range u.lag.Partitions {
+		p := &u.lag.Partitions[i]
+		if p.Topic != topic.Name() {
+			continue
+		}
+		measured++
+		switch {
+		case p.State == lag.Unknown:
+			problem = cmp.Or(problem, p.Problem, wording.LagNoRecentEnd)
+		case p.OutOfRangeSince != 0 || p.Ahead > 0: // the difference between the offsets is then no count of messages
+			problem = cmp.Or(problem, wording.PlanOffsetOutOfRange)
+		case p.Note != lag.Markers:
+			messages += p.Messages
+			problem = cmp.Or(problem, p.Problem)
+		}
+	}
+	switch {
+	case u.tracker == nil:
+		problem = cmp.Or(problem, wording.PlanLagNotMeasured)
+	case len(u.lag.Partitions) == 0:
+		problem = cmp.Or(problem, u.lag.Problem, wording.PlanNoLagYet)
+	case measured < topic.NumPartitions():
+		problem = cmp.Or(problem, wording.PlanUncommittedPartitions(topic.NumPartitions()-measured))
+	}
+	out := api.UnconsumedMessages{Group: g.ID, Subscribes: subscribes(g, topic.Name()), Problem: problem}
+	if messages > 0 || problem == "" {
+		out.Messages = &messages
+	}
+	return out
+}

@@ -1,0 +1,98 @@
+package describe
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// AffectedGroups returns a sentence about the groups, or "" if a is nil. Its wording may change.
+func AffectedGroups(a *api.AffectedGroups) string {
+	if a == nil {
+		return ""
+	}
+	return wording.AffectedGroups(a.Groups, a.More)
+}
+
+// SetAnswer selects the answer from the diagnosis and the incidents, for a reader with the given clock.
+func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
+	var a api.Answer
+	lead, related, earlier := d.Diagnosis.Problem(), d.Diagnosis.Related, d.Incidents
+	switch {
+	case lead != nil:
+		describeSubjectFinding(&a, lead, clock)
+		a.Also = summarize(d.Diagnosis.Findings[1:])
+	case len(related) > 0 && !isRemark(&related[0]):
+		f := &related[0].Finding
+		describeSubjectFinding(&a, f, clock)
+		if f.Answer == nil { // a list of groups has only the summary, which names the cause, and the full texts
+			a.Why, a.ShortWhy, a.Next, a.Command = "", "", humanize.Escape(instructionOf(f)), humanize.Escape(f.Command)
+		}
+		a.Also = append([]string{"This is reported under " + ownerOf(&related[0]) + ". " + pointerTo(&related[0])}, describeRelated(related[1:])...)
+	default:
+		a, earlier = calmAnswer(d), withoutSettling(&d.Diagnosis, earlier)
+	}
+	if cause := explainedByOthers(lead); cause != "" {
+		a.Also = append(a.Also, cause)
+	}
+	if recent := recentIncident(clock, earlier); recent != "" {
+		a.Also = append(a.Also, recent)
+	}
+	d.Answer = a
+}
+
+func describeSubjectFinding(a *api.Answer, f *api.Finding, clock humanize.Clock) {
+	describeFinding(a, &api.Group{}, f, datingOf(clock))
+	a.Effects = shortanswer.Join(a.Effects, AffectedGroups(f.AffectedGroups))
+}
+
+// summarize returns a sentence for each of the first few findings.
+func summarize(all []api.Finding) (sentences []string) {
+	for i := range min(len(all), maxAlso) {
+		sentences = append(sentences, humanize.Escape(shortOf(&all[i]).What)+".")
+	}
+	return sentences
+}
+
+// calmAnswer returns the answer for a subject without a problem. It is never "ok", because no check measures whether writes are slow
+// or fail.
+func calmAnswer(d *api.SubjectDiagnosis) api.Answer {
+	id, remarks := subject.FromAPI(&d.Subject), slices.Concat(reservations(&d.Diagnosis), summarize(d.Diagnosis.Findings))
+	a := api.Answer{State: api.NoProblemSeen, What: describeHealthy(id), Also: remarks}
+	if id.Kind == subject.Topic {
+		a.What += " " + describeTraffic(d.Traffic)
+	}
+	switch {
+	case len(d.Diagnosis.Unchecked) > 0:
+		a.NotChecked = humanize.Escape(strings.Join(d.Diagnosis.Unchecked, "; "))
+		a.State, a.What = "unknown", "No problem is known with "+id.String()+", but some checks could not run."
+	case len(remarks) > 0:
+		a.State = "info"
+	}
+	return a
+}
+
+// explainedByOthers returns a sentence that refers to the larger outage that a broker's finding is part of, or "". f may be nil.
+func explainedByOthers(f *api.Finding) string {
+	if f == nil || f.ExplainedBy == nil || subject.FromAPI(f.Subject).Kind != subject.Broker {
+		return ""
+	}
+	return "This is part of a larger problem. See kraftside explain " + subject.FromAPI(&f.ExplainedBy.Subject).Arguments() + "."
+}
+
+// describeHealthy says only what the rules about a subject have checked. A replica that a reassignment is still adding is not in
+// sync, although its partition is not under-replicated.
+func describeHealthy(id subject.ID) string {
+	switch id.Kind {
+	case subject.Broker:
+		return id.Title() + " is registered and not fenced."
+	case subject.Topic:
+		return id.Title() + " has no offline or under-replicated partition."
+	}
+	return "All brokers are up, and no partition is under-replicated."
+}

@@ -1,0 +1,2 @@
+// Package groupfilter parses and applies the parameters that select groups from a list.
+package groupfilter

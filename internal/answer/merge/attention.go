@@ -1,0 +1,113 @@
+package merge
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+const (
+	MaxAttention = 10
+	maxUrgent    = 50
+)
+
+func CountCritical(all []api.GroupFinding) (n int) {
+	for i := range all {
+		if all[i].Severity == string(diagnose.Critical) {
+			n++
+		}
+	}
+	return n
+}
+
+// MostUrgent sorts all, and returns the groups that Attention lists.
+func MostUrgent(all []api.GroupFinding) []api.GroupFinding {
+	sorting.Func(all, func(a, b api.GroupFinding) int {
+		return cmp.Or(diagnose.Severity(a.Severity).Compare(diagnose.Severity(b.Severity)),
+			cmp.Compare(explained(&a), explained(&b)), cmp.Compare(lost(&b), lost(&a)), cmp.Compare(worsening(&b), worsening(&a)), cmp.Compare(affected(&b), affected(&a)),
+			cmp.Compare(began(&a), began(&b)), cmp.Compare(a.Group, b.Group))
+	})
+	all = dedupeGroups(all, func(g api.GroupFinding) string { return g.Group })
+	urgent, growing := CountCritical(all), 0
+	for i := urgent; i < len(all) && growing < MaxAttention; i++ {
+		if all[i].LagIsGrowing {
+			urgent, growing = i+1, growing+1
+		}
+	}
+	return all[:min(len(all), max(MaxAttention, min(urgent, maxUrgent)))]
+}
+
+// worsening returns 1 for a warning about a group whose lag is growing, which becomes critical unless someone acts, and otherwise 0.
+func worsening(g *api.GroupFinding) int {
+	if g.LagIsGrowing && g.Severity == string(diagnose.Warning) {
+		return 1
+	}
+	return 0
+}
+
+// explained returns 1 if a finding about another subject explains the group's finding, and otherwise 0.
+func explained(g *api.GroupFinding) int {
+	if g.ExplainedBy != nil {
+		return 1
+	}
+	return 0
+}
+
+// lost returns the number of messages that the group will never process.
+func lost(g *api.GroupFinding) int64 {
+	if g.Messages == nil || diagnose.Kind(g.Kind).Problem() != "loss" {
+		return 0
+	}
+	return g.Messages.Value
+}
+
+// affected returns the finding's message count. Some findings, such as a crash loop, have none although messages wait.
+func affected(g *api.GroupFinding) int64 {
+	if g.Messages == nil {
+		return g.LagMessages
+	}
+	return g.Messages.Value
+}
+
+// began returns when the problem began. An unknown time sorts last.
+func began(g *api.GroupFinding) api.Time { return *cmp.Or(g.Since, new(api.Time(math.MaxInt64))) }
+
+// bySeverity returns the number of groups that are known to have each severity. For an instance of an earlier release, it
+// derives them from the list, which has the critical groups first.
+func bySeverity(a *api.Attention) (critical, warning int) {
+	if a.Critical+a.Warning > 0 {
+		return a.Critical, a.Warning
+	}
+	if critical = CountCritical(a.Groups); critical < len(a.Groups) {
+		warning = a.Count - critical
+	}
+	return critical, warning
+}
+
+// Unlisted returns the number of groups that are known to have each severity, without the first listed groups.
+func Unlisted(a *api.Attention, listed int) (critical, warning int) {
+	critical, warning = bySeverity(a)
+	listedCritical := CountCritical(a.Groups[:listed])
+	return max(critical-listedCritical, 0), max(warning-(listed-listedCritical), 0)
+}
+
+// attention merges the summaries of two instances, either of which may be nil. counts combines two group counts.
+func attention(a, b *api.Attention, counts func(a, b int) int) *api.Attention {
+	if a == nil && b == nil {
+		return nil
+	}
+	a, b = cmp.Or(a, new(api.Attention)), cmp.Or(b, new(api.Attention)) // an earlier release's list must be sorted again
+	criticalA, warningA := bySeverity(a)
+	criticalB, warningB := bySeverity(b)
+	out := &api.Attention{
+		Count: counts(a.Count, b.Count), Critical: counts(criticalA, criticalB), Explained: counts(a.Explained, b.Explained),
+		Groups: MostUrgent(slices.Concat(a.Groups, b.Groups)),
+	}
+	out.Count = max(out.Count, len(out.Groups))
+	out.Warning = min(counts(warningA, warningB), max(out.Count-out.Critical, 0))
+	return out
+}

@@ -10,7 +10,7 @@ import (
 
 // memoryInventory describes the baselines and incidents that a sidecar has in one __consumer_offsets partition.
 type memoryInventory struct {
-	// LearnedSince is when the sidecar began to learn the baselines. It is 0 in the requests of earlier releases.
+	// LearnedSince is when the sidecar began to learn the baselines. It is 0 if the sidecar has not begun yet.
 	LearnedSince int64 `cbor:"LearnedSince,omitempty"`
 	// Incidents holds the version of each incident, by ID.
 	Incidents map[string]int64 `cbor:"Incidents,omitempty"`

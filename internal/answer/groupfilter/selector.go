@@ -83,8 +83,3 @@ func (s *Selector) Selects(labels map[string]string, d *api.Diagnosis) bool {
 func (s *Selector) NeedsProblem() bool {
 	return s != nil && s.severities != nil && !slices.Contains(s.severities, string(diagnose.Info))
 }
-
-// NeedsAllFindings reports whether a group's most severe problem is not enough to apply the selector.
-func (s *Selector) NeedsAllFindings() bool {
-	return s != nil && (s.kinds != nil || slices.Contains(s.severities, string(diagnose.Info)))
-}

@@ -11,15 +11,15 @@ import (
 
 const maxUnconsumed = 50
 
-// DeletedTopics merges the lists of two instances for the same plan. Every instance lists each deleted topic, so a nil list is from a
-// release that does not count unconsumed messages.
+// DeletedTopics merges the lists of two instances for the same plan. Every instance lists each deleted topic, so a topic that
+// one list lacks may have further unconsumed messages.
 func DeletedTopics(a, b []api.DeletedTopic) []api.DeletedTopic {
 	if a == nil {
 		a, b = b, a
 	}
 	out := slices.Clone(a)
 	for i := range out {
-		other := api.DeletedTopic{Problem: wording.PlanSidecarTooOld}
+		other := api.DeletedTopic{Problem: wording.PlanNotCounted}
 		if at := slices.IndexFunc(b, func(t api.DeletedTopic) bool { return t.Topic == out[i].Topic }); at >= 0 {
 			other = b[at]
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/trafficwatch"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/kafka"
 )
 
@@ -17,10 +18,18 @@ func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
 	}
 	return trafficwatch.New(trafficwatch.Config{
 		View: s.View, Registry: traffic.NewRegistry(), Rules: s.groupRules, NewReader: s.endsReader,
-		AskPeer: func(ctx context.Context, broker kafka.NodeID, request []byte) ([]byte, error) {
-			return s.server.handler.AskPeerForTraffic(ctx, broker, request)
-		},
+		AskPeer: s.askPeerForTraffic,
 	})
+}
+
+// askPeerForTraffic implements trafficwatch.Config.AskPeer. During an upgrade, neither version's sidecars would check a topic whose
+// leaders have sidecars of both versions, so this sidecar queries those brokers itself if it can.
+func (s *Sidecar) askPeerForTraffic(ctx context.Context, broker kafka.NodeID, request []byte) ([]byte, error) {
+	response, err := s.server.handler.AskPeerForTraffic(ctx, broker, request)
+	if _, isOtherVersion := errors.AsType[*protocolversion.MismatchError](err); isOtherVersion && s.ends.disk == nil {
+		return nil, trafficwatch.ErrReadBroker
+	}
+	return response, err
 }
 
 // readsEnds reports whether endsReader has a source.

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -26,9 +27,17 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
+// asSidecar adds this release's protocol version to a handler's responses.
+func asSidecar(h http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		protocolversion.Set(w.Header())
+		h(w, r)
+	}
+}
+
 // serve starts a server that returns a fixed response for each path and query string.
 func serve(t *testing.T, answers map[string]string) *httptest.Server {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewServer(asSidecar(func(w http.ResponseWriter, r *http.Request) {
 		body, ok := answers[r.URL.RequestURI()]
 		if !ok {
 			w.WriteHeader(http.StatusTeapot)
@@ -99,7 +108,7 @@ func TestBadListsEnd(t *testing.T) {
 // TestEndlessLists checks the size limits on a single response and on a paginated list.
 func TestEndlessLists(t *testing.T) {
 	n := 0
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewServer(asSidecar(func(w http.ResponseWriter, r *http.Request) {
 		n++
 		fmt.Fprintf(w, `{"groups":[{"group":"%09d"}],"next":"x","pad":"%s"}`, n, strings.Repeat("x", 1<<10))
 	}))
@@ -116,7 +125,7 @@ func TestEndlessLists(t *testing.T) {
 
 // withStatus starts a server that returns the same status and body for every request.
 func withStatus(t *testing.T, status int, body string) *httptest.Server {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewServer(asSidecar(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Location", "http://example.invalid/")
 		w.WriteHeader(status)
 		fmt.Fprint(w, body)
@@ -159,7 +168,7 @@ func elsewhere(t *testing.T, access web.Access) *httptest.Server {
 	c := webtest.New(t, pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})
 	handler, err := web.New(web.Options{View: c.View, Access: access, Now: c.Now})
 	require.NoError(t, err)
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewServer(asSidecar(func(w http.ResponseWriter, r *http.Request) {
 		r.Header.Set("X-Forwarded-For", "10.0.0.1")
 		handler.ServeHTTP(w, r)
 	}))
@@ -198,7 +207,7 @@ func TestAccess(t *testing.T) {
 }
 
 func TestTLS(t *testing.T) {
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewUnstartedServer(asSidecar(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, `{"groups":[]}`)
 	}))
 	s.Config.ErrorLog = log.New(io.Discard, "", 0)
@@ -230,7 +239,7 @@ func TestTLS(t *testing.T) {
 
 func TestClientCertificate(t *testing.T) {
 	seen := 0
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewUnstartedServer(asSidecar(func(w http.ResponseWriter, r *http.Request) {
 		seen = len(r.TLS.PeerCertificates)
 		fmt.Fprint(w, `{"groups":[]}`)
 	}))
@@ -249,7 +258,7 @@ func TestClientCertificate(t *testing.T) {
 
 func TestServerIsAKafkaListener(t *testing.T) {
 	for response, want := range map[string]string{"": "closed the connection", "\x15\x03\x03\x00\x02\x02P": "requires TLS"} {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		s := httptest.NewServer(asSidecar(func(w http.ResponseWriter, _ *http.Request) {
 			if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
 				fmt.Fprint(conn, response)
 				conn.Close()
@@ -263,26 +272,15 @@ func TestServerIsAKafkaListener(t *testing.T) {
 }
 
 func TestBrokerIDs(t *testing.T) {
-	for path, response := range map[string]string{
-		"/v1/brokers":                   `{"brokers":[{"broker":1},{"broker":7}]}`,
-		"/v1/topics/__consumer_offsets": `{"name":"__consumer_offsets","partitions":[{"replicas":[7,1]},{"replicas":[1]}]}`,
-	} {
-		mux := http.NewServeMux()
-		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, response) })
-		mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-			http.Error(w, `{"error":{"code":"notFound","error":"no such route"}}`, http.StatusNotFound)
-		})
-		s := httptest.NewServer(mux)
-		ids, err := newClient(t, Config{}, s).BrokerIDs(t.Context())
-		s.Close()
-		require.NoError(t, err, path)
-		require.Equal(t, "[1 7]", fmt.Sprint(ids), path)
-	}
+	s := serve(t, map[string]string{"/v1/brokers": `{"brokers":[{"broker":7},{"broker":1}]}`})
+	ids, err := newClient(t, Config{}, s).BrokerIDs(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, []kafka.NodeID{1, 7}, ids)
 }
 
 func TestNoAnswerInTime(t *testing.T) {
 	release := make(chan struct{})
-	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))
+	s := httptest.NewServer(asSidecar(func(http.ResponseWriter, *http.Request) { <-release }))
 	defer s.Close()
 	defer close(release)
 	_, err := newClient(t, Config{Timeout: 20 * time.Millisecond}, s).Groups(t.Context(), Query{})

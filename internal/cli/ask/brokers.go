@@ -20,11 +20,6 @@ func (c *Client) BrokerIDs(ctx context.Context) (ids []kafka.NodeID, err error) 
 			ids = append(ids, b.Broker)
 		}
 	}
-	if isNotFound(err) { // an older sidecar has no list of brokers
-		for _, p := range c.offsetsTopic(ctx) {
-			ids, err = append(ids, p.Replicas...), nil
-		}
-	}
 	slices.Sort(ids)
 	return slices.Compact(ids), err
 }

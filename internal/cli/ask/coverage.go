@@ -5,7 +5,6 @@ import (
 	"net/url"
 
 	"github.com/kraftside/kraftside/internal/answer/merge"
-	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -20,10 +19,7 @@ func (c *Client) Coverage(ctx context.Context, group string) (*api.Coverage, err
 		_, err := c.get(ctx, s, "/coverage", q, part)
 		return part, err
 	}))
-	switch {
-	case cli.ExitCode(err) == cli.NotFound: // earlier releases lack the route
-		return new(api.Coverage), nil
-	case err != nil:
+	if err != nil {
 		return nil, err
 	}
 	return merge.Coverage(parts...), nil

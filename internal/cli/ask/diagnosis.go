@@ -3,9 +3,7 @@ package ask
 import (
 	"context"
 	"net/url"
-	"strings"
 
-	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -22,18 +20,10 @@ func (c *Client) Diagnosis(ctx context.Context, id subject.ID) (best *api.Subjec
 		_, err := c.get(ctx, s, "/diagnosis", q, d)
 		return d, err
 	}))
-	if isUnknownRoute(err) {
-		return nil, cli.Errorf(cli.Failed, "this instance's version diagnoses only groups; run kraftside status, or upgrade the instance")
-	}
 	for _, d := range all {
 		if best == nil || len(d.NotCurrent) < len(best.NotCurrent) {
 			best = d
 		}
 	}
 	return best, err
-}
-
-// isUnknownRoute reports whether an earlier release has rejected a request.
-func isUnknownRoute(err error) bool {
-	return isNotFound(err) && strings.HasPrefix(err.Error(), "no such route")
 }

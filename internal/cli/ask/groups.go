@@ -3,21 +3,19 @@ package ask
 import (
 	"context"
 	"net/url"
-	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/groupfilter"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Query filters groups. Each field uses the syntax of api.ParseFilter or api.ParseSelector, except for Topic, which
+// Query filters groups. Each field uses the syntax of api.ParseFilter or groupfilter.ParseSelector, except for Topic, which
 // is a name. An empty field matches all groups.
 type Query struct{ Verdict, Type, State, Match, Severity, Kind, Label, Topic string }
 
 // Groups returns the groups that match q, sorted by ID. All pages are fetched, so the result's Next field is not set.
 func (c *Client) Groups(ctx context.Context, q Query) (*api.Groups[api.Group], error) {
-	selector, err := groupfilter.ParseSelector(q.Severity, q.Kind, q.Label)
-	if err != nil {
+	if _, err := groupfilter.ParseSelector(q.Severity, q.Kind, q.Label); err != nil {
 		return nil, err
 	}
 	selected := url.Values{}
@@ -29,27 +27,7 @@ func (c *Client) Groups(ctx context.Context, q Query) (*api.Groups[api.Group], e
 			selected.Set(name, value)
 		}
 	}
-	list, err := c.groups(ctx, "/groups", selected)
-	if err != nil {
-		return nil, err
-	}
-	// A server of an earlier release ignores the selector.
-	list.Groups = slices.DeleteFunc(list.Groups, func(g api.Group) bool { return !selector.Selects(g.Labels, g.Diagnosis) })
-	if q.Topic != "" {
-		keepUsersOf(q.Topic, list)
-	}
-	return list, nil
-}
-
-// keepUsersOf filters the groups from a server of an earlier release, whose list shows only their subscriptions.
-func keepUsersOf(topic string, list *api.Groups[api.Group]) {
-	before := len(list.Groups)
-	list.Groups = slices.DeleteFunc(list.Groups, func(g api.Group) bool {
-		return g.UsesTopic == "" && !slices.Contains(g.SubscribedTopics, topic)
-	})
-	if len(list.Groups) < before {
-		list.Missing = append(list.Missing, api.Missing{Broker: kafka.NoNode, Error: api.TooOldForTopicFilter})
-	}
+	return c.groups(ctx, "/groups", selected)
 }
 
 // Verify returns the groups whose hash verdict is neither "match" nor "none", sorted by ID. The result's Next field is

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/merge"
-	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -16,7 +15,7 @@ type Incidents struct {
 	Group       *string   // only this group's incidents; a group ID can be empty
 	AllSubjects bool      // also the incidents of brokers and the cluster, unless Group is set
 	Critical    bool      // only the incidents that became critical
-	Ended       bool      // only the incidents that have ended; earlier releases also return open ones
+	Ended       bool      // only the incidents that have ended
 }
 
 func (which Incidents) query() url.Values {
@@ -39,15 +38,12 @@ func (which Incidents) query() url.Values {
 	return q
 }
 
-// IncidentList returns the selected incidents, newest first, and what is missing from them. Unlike Incidents, it fails if no
-// sidecar is recent enough to record incidents.
+// IncidentList returns the selected incidents, newest first, and what is missing from them.
 func (c *Client) IncidentList(ctx context.Context, which Incidents) (*api.IncidentList, error) {
 	l, err := fetch(ctx, c, "/incidents", which.query(), nil, merge.CompareIncidents, func(a, b *api.Incident) api.Incident {
 		return merge.Incidents([]api.Incident{*a, *b})[0]
 	})
-	if isNotFound(err) {
-		return nil, cli.Errorf(cli.Failed, "this instance's version does not record incidents; upgrade it")
-	} else if err != nil {
+	if err != nil {
 		return nil, err
 	}
 	return &api.IncidentList{Incidents: merge.Incidents(l.items), Completeness: l.Completeness}, nil
@@ -58,10 +54,7 @@ func (c *Client) IncidentList(ctx context.Context, which Incidents) (*api.Incide
 func (c *Client) Incidents(ctx context.Context, which Incidents) ([]api.Incident, error) {
 	lists, _, err := split(each(ctx, c, func(ctx context.Context, s *server) ([]api.Incident, error) {
 		l, err := pages(ctx, c, s, "/incidents", which.query(), nil, merge.CompareIncidents)
-		switch {
-		case isNotFound(err): // earlier releases lack the route, and record no incidents
-			return nil, nil
-		case err != nil:
+		if err != nil {
 			return nil, err
 		}
 		return l.items, nil

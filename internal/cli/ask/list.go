@@ -168,7 +168,7 @@ func mergeResults[E any](
 			if safety.Prefer(out.safety, l.safety) != out.safety {
 				out.safety, out.copying = l.safety, l.copying
 			}
-			// Older sidecars do not report outages.
+			// Only a prediction has outages.
 			if l.harm.Outages != nil && (out.harm.Outages == nil || outdated) {
 				out.harm = l.harm
 				outdated = slices.ContainsFunc(l.NotCurrent,

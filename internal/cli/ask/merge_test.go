@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -221,6 +222,7 @@ func TestBusySidecarsAreRetried(t *testing.T) {
 		busy := 2
 		c, err := New(Config{Servers: []string{"http://x"}, Transport: roundTrips(func(*http.Request) *http.Response {
 			w := httptest.NewRecorder()
+			protocolversion.Set(w.Header())
 			if asked++; asked <= busy {
 				w.WriteHeader(http.StatusServiceUnavailable)
 				_, _ = w.WriteString(`{"error":{"code":"busy","message":"16 requests are being answered"}}`)
@@ -245,7 +247,7 @@ func TestBusySidecarsAreRetried(t *testing.T) {
 // Kubernetes reports a sidecar as ready before it listens, and a forwarded port then closes each connection.
 func TestStartingSidecarIsRetried(t *testing.T) {
 	var dials atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(asSidecar(func(w http.ResponseWriter, _ *http.Request) {
 		if dials.Load() == 1 {
 			panic(http.ErrAbortHandler)
 		}

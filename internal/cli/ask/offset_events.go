@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/merge"
-	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -25,10 +24,7 @@ func (c *Client) OffsetEvents(ctx context.Context, since time.Time, group, topic
 		q.Set("topic", topic)
 	}
 	l, err := fetch(ctx, c, "/offset-events", q, nil, merge.CompareOffsetEvents, joinedOffsetEvent)
-	switch {
-	case cli.ExitCode(err) == cli.NotFound: // earlier releases lack the route, and record no such events
-		return new(api.OffsetEventList), nil
-	case err != nil:
+	if err != nil {
 		return nil, err
 	}
 	return &api.OffsetEventList{OffsetEvents: merge.WithoutFragments(l.items), Completeness: l.Completeness}, nil

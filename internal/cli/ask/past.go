@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/merge"
-	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -42,10 +41,8 @@ func (p *Past) values() url.Values {
 func (c *Client) Lag(ctx context.Context, which Past) ([]api.LagSpan, error) {
 	lists, _, err := split(each(ctx, c, func(ctx context.Context, s *server) ([]api.LagSpan, error) {
 		var h api.LagHistory
-		if _, err := c.get(ctx, s, "/lag", which.values(), &h); !isNotFound(err) { // earlier releases record no lag
-			return h.Spans, err
-		}
-		return nil, nil
+		_, err := c.get(ctx, s, "/lag", which.values(), &h)
+		return h.Spans, err
 	}))
 	return merge.LagSpans(lists...), err
 }
@@ -55,10 +52,8 @@ func (c *Client) Rates(ctx context.Context, group string) (longest []api.RateSpa
 	q := url.Values{"group": {group}, "detail": {"true"}}
 	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.LagDetail, error) {
 		var h api.LagHistory
-		if _, err := c.get(ctx, s, "/lag", q, &h); !isNotFound(err) { // earlier releases record no lag
-			return h.Detail, err
-		}
-		return nil, nil
+		_, err := c.get(ctx, s, "/lag", q, &h)
+		return h.Detail, err
 	}))
 	for _, detail := range all {
 		if detail != nil && len(detail.Rates) > len(longest) {
@@ -74,21 +69,10 @@ func (c *Client) Report(ctx context.Context, which Past) (best *api.Report, err 
 		return nil, err
 	}
 	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.Report, error) {
-		if !which.Subject.IsGroup() { // an earlier release would ignore the subject, and report on all groups
-			if _, err := c.get(ctx, s, "/diagnosis", nil, new(api.SubjectDiagnosis)); isUnknownRoute(err) {
-				return nil, err
-			}
-		}
 		r := new(api.Report)
 		_, err := c.get(ctx, s, "/report", which.values(), r)
 		return r, err
 	}))
-	if isUnknownRoute(err) && !which.Subject.IsGroup() {
-		return nil, cli.Errorf(cli.Failed, "report: this instance's version reports only on groups; upgrade it")
-	}
-	if isUnknownRoute(err) {
-		return nil, cli.Errorf(cli.Failed, "report: this instance's version cannot write reports; upgrade it")
-	}
 	for _, r := range all {
 		if best == nil || len(r.Missing) < len(best.Missing) {
 			best = r

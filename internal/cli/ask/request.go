@@ -17,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/platform/textfile"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -60,8 +61,6 @@ func (r *responseError) Error() string {
 	case r.status == http.StatusUnauthorized:
 		text = "access denied: a token is required; pass --token-file with a token from the instance's " +
 			"http.token-file, or run this command on the instance's host (unless http.trust-loopback is false)"
-	case r.status == http.StatusMethodNotAllowed:
-		text += "; the instance is too old for this command or flag"
 	case r.status == http.StatusForbidden:
 		text = "access denied: the instance accepts only local clients; use kubectl exec or kubectl port-forward to " +
 			"connect from its host, or set http.token-file on the instance and pass --token-file"
@@ -135,7 +134,9 @@ func (c *Client) post(
 		if isClosed(err) && c.config.Dial != nil && try < startTries && pause.For(ctx, busyPause) == nil {
 			continue
 		}
-		if idle := refused != nil && len(refused.reasons) > 0; idle && c.config.Next != nil && c.config.Next() {
+		_, isOtherVersion := errors.AsType[*protocolversion.MismatchError](err)
+		isIdle := refused != nil && len(refused.reasons) > 0
+		if (isIdle || isOtherVersion) && c.config.Next != nil && c.config.Next() {
 			c.http.CloseIdleConnections()
 			continue
 		}
@@ -144,7 +145,7 @@ func (c *Client) post(
 		}
 		if err := json.Unmarshal(body, into); err != nil {
 			return 0, cli.Errorf(cli.Failed,
-				"query %s: invalid response: %s; check that --server points to a compatible version of kraftside", s,
+				"query %s: invalid response: %s; check that --server points to kraftside", s,
 				humanize.JSONProblem(err, "a JSON object"))
 		}
 		return int64(len(body)), nil
@@ -176,6 +177,9 @@ func (c *Client) once(ctx context.Context, s *server, target string, sent []byte
 		return nil, c.unreachable(s, err)
 	}
 	defer response.Body.Close()
+	if err := checkVersion(s, response); err != nil {
+		return nil, err
+	}
 	if at, err := time.Parse(time.RFC3339, response.Header.Get("Kraftside-Recording-Time")); err == nil {
 		c.recordingTime.Store(at.UnixMilli())
 	}
@@ -190,6 +194,14 @@ func (c *Client) once(ctx context.Context, s *server, target string, sent []byte
 		return nil, c.refused(s, response.StatusCode, body)
 	}
 	return body, nil
+}
+
+// checkVersion returns an error if a response has another protocol version, and could therefore be misread.
+func checkVersion(s *server, response *http.Response) error {
+	if err := protocolversion.Check(response); err != nil {
+		return cli.Errorf(cli.Failed, "query %s: the instance %w; use the same release for this command and the instance", s, err)
+	}
+	return nil
 }
 
 // authorize adds the client's bearer token to r, if a token is configured.

@@ -39,7 +39,7 @@ func joinTopics(a, b *api.Topic) api.Topic {
 	if changedAt(b) > changedAt(a) {
 		out = *b
 	}
-	for _, t := range []*api.Topic{a, b} { // a server may be too old, or lack access
+	for _, t := range []*api.Topic{a, b} { // a server may lack access
 		if t.Traffic != nil && (out.Traffic == nil || t.Traffic.Problem == "") {
 			out.Traffic = t.Traffic
 		}

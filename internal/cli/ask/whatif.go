@@ -4,11 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/kraftside/kraftside/internal/answer/convert"
-	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/whatif"
-	"github.com/kraftside/kraftside/internal/whatif/safety"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -24,28 +21,13 @@ func (c *Client) Whatif(ctx context.Context, changes []whatif.Change) (*api.What
 	if err != nil {
 		return nil, err
 	}
-	deleted := merge.DeletedTopics(convert.DeletedTopics(changes), l.deleted)
-	out := &api.Whatif[api.Prediction]{
-		Safety: l.safety, Copying: l.copying, Groups: l.items, Examined: l.examined, Harm: l.harm, DeletedTopics: deleted,
+	if l.safety == nil {
+		return nil, cli.Errorf(cli.Failed, "invalid response: the prediction has no verdict")
+	}
+	return &api.Whatif[api.Prediction]{
+		Safety: l.safety, Copying: l.copying, Groups: l.items, Examined: l.examined, Harm: l.harm, DeletedTopics: l.deleted,
 		Completeness: l.Completeness,
-	}
-	if out.Safety == nil {
-		out.Safety = decideForOldSidecars(changes, out)
-	}
-	return out, nil
-}
-
-// decideForOldSidecars returns a verdict that can be unsafe or unknown, but not safe.
-func decideForOldSidecars(changes []whatif.Change, w *api.Whatif[api.Prediction]) *api.Safety {
-	facts := safety.Facts{
-		Changes: changes, Harm: w.Harm, Completeness: w.Completeness, Deleted: w.DeletedTopics, Examined: w.Examined, HasOldSidecar: true,
-	}
-	for i := range w.Groups {
-		if found, isStopped := safety.Stopped(&w.Groups[i]); isStopped {
-			facts.Checked = append(facts.Checked, found)
-		}
-	}
-	return safety.Decide(&facts)
+	}, nil
 }
 
 func predictedName(p *api.Prediction) string { return p.Group }

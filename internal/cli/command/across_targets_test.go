@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/test/harness/recorded"
 )
 
@@ -18,6 +19,7 @@ func saveTargets(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	t.Setenv("XDG_CONFIG_HOME", "")
 	empty := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		protocolversion.Set(w.Header())
 		if r.URL.Path == "/v1/groups" || r.URL.Path == "/v1/incidents" {
 			_, _ = w.Write([]byte(`{}`))
 			return

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,7 +48,6 @@ type testSidecar struct {
 	*webtest.Cluster
 	server *httptest.Server
 	lag    *lag.Tracker
-	older  atomic.Bool // ignores the metadata summaries of peers, as older releases do
 }
 
 // start starts a broker's sidecar, or a standalone sidecar for kafka.NoNode.
@@ -83,12 +80,7 @@ func (c *testCluster) start(node kafka.NodeID, access web.Access) {
 		Access: access, Peers: web.Peers{Address: "127.0.0.{id}:" + c.port}, Now: s.Now, Metrics: meter.Handler(),
 	})
 	require.NoError(c.t, err)
-	s.server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if s.older.Load() {
-			r.Header.Del("Kraftside-Metadata")
-		}
-		handler.ServeHTTP(w, r)
-	}))
+	s.server = httptest.NewUnstartedServer(handler)
 	s.server.Listener.Close()
 	s.server.Listener = l
 	s.server.Start()

@@ -143,20 +143,6 @@ func TestAuthorityCountsGroupsOnce(t *testing.T) {
 	})
 }
 
-// Older releases neither read nor send the metadata summary, so sidecar 3 keeps claiming group b.
-func TestAuthorityOlderRelease(t *testing.T) {
-	afterBroker3Died(t, func(t *testing.T, c *testCluster) {
-		c.sidecars[3].older.Store(true)
-		assert.Regexp(t, `(?m)^groups +3\b`, c.expect(cli.OK, "status --server $2"))
-		assert.Contains(t, c.expect(cli.OK, "verify --server $2"), "all 3 hashes match")
-		assert.Len(t, fetchRoute[api.Groups[api.Group]](c, "$2", "/v1/groups").Groups, 3)
-
-		c.sidecars[1].older.Store(true)
-		assert.Regexp(t, `(?m)^groups +3\b`, c.expect(cli.OK, "status --server $2"))
-		c.expect(cli.OK, "groups b --server $2")
-	})
-}
-
 var groupsSeries = regexp.MustCompile(`(?m)^kraftside_groups\{.*\} (\d+)$`)
 
 func (c *testCluster) groupsInMetrics() (total int) {

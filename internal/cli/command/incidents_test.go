@@ -21,7 +21,6 @@ import (
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/test/harness/webtest"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 func TestIncidents(t *testing.T) {
@@ -47,15 +46,8 @@ func TestIncidents(t *testing.T) {
 
 	handler, err := web.New(web.Options{View: c.View, Now: c.Now})
 	require.NoError(t, err)
-	released := http.NewServeMux()
-	released.Handle("/", handler)
-	released.HandleFunc("/v1/incidents", func(w http.ResponseWriter, _ *http.Request) {
-		w.WriteHeader(http.StatusNotFound)
-		_ = json.NewEncoder(w).Encode(api.Error{Error: api.ErrorBody{Code: "notFound"}}) // a failure shows in stderr below
-	})
-	current, older := httptest.NewServer(handler), httptest.NewServer(released)
+	current := httptest.NewServer(handler)
 	defer current.Close()
-	defer older.Close()
 	query := func(line string, servers ...*httptest.Server) outcome {
 		var stdout, stderr bytes.Buffer
 		args := strings.Fields(line)
@@ -84,7 +76,6 @@ func TestIncidents(t *testing.T) {
 		require.Contains(t, output("incidents job -o wide", current), "job is stuck at offset 7000")
 		require.Regexp(t, `^no incidents .*in the last 10s`, output("incidents --since 10s", current))
 		require.Equal(t, cli.NotFound, query("incidents nobody", current).code)
-		require.Contains(t, query("incidents", older).stderr, "does not record incidents")
 		down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 		defer down.Close()
 		require.Equal(t, cli.Incomplete, query("incidents", current, down).code)
@@ -159,11 +150,5 @@ func TestIncidents(t *testing.T) {
 		require.Regexp(t, `(?s)no longer exists.*job is stuck.*the group was deleted`, output("explain job -o wide", current))
 		require.Contains(t, output("history --group job --since 1d", current), "job is stuck")
 		require.Contains(t, query("explain other", current).stderr, `no group "other"`)
-	})
-	t.Run("older sidecar", func(t *testing.T) {
-		for _, line := range []string{"explain payments", "history", "status"} {
-			require.NotContains(t, output(line, older), "incident", line)
-			require.Contains(t, output(line, older, current), "7 min", line)
-		}
 	})
 }

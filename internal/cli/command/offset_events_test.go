@@ -17,7 +17,6 @@ import (
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/test/harness/webtest"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // TestRecordedOffsetEvents reads logs that real clients produced on Kafka 4.4.0.
@@ -92,14 +91,4 @@ func TestHistoryOfRemovedGroup(t *testing.T) {
 	require.Contains(t, got.stdout, "The offsets of job in 1 partition expired or were deleted")
 	require.Empty(t, got.stderr)
 	require.Contains(t, history(handler, "--group", "other").stderr, `no group "other"`)
-
-	released := http.NewServeMux()
-	released.Handle("/", handler)
-	released.HandleFunc("/v1/offset-events", func(w http.ResponseWriter, _ *http.Request) {
-		w.WriteHeader(http.StatusNotFound)
-		_ = json.NewEncoder(w).Encode(api.Error{Error: api.ErrorBody{Code: "notFound"}}) // a failure shows in stderr below
-	})
-	got = history(released)
-	require.Contains(t, got.stdout, "__consumer_offsets was created")
-	require.Empty(t, got.stderr, "a sidecar that predates the route is not an error")
 }

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -45,8 +44,8 @@ func (w *watchedWorld) pass(d time.Duration) {
 }
 
 // serveWatched simulates 3 minutes of steady traffic and then a change. It returns a function that runs a command, and returns its
-// output with single spaces. The server ignores some query parameters, like an earlier release.
-func serveWatched(t *testing.T, change func(*watchedWorld), ignored ...string) func(args ...string) string {
+// output with single spaces.
+func serveWatched(t *testing.T, change func(*watchedWorld)) func(args ...string) string {
 	w := &watchedWorld{registry: traffic.NewRegistry()}
 	var now time.Time
 	synctest.Test(t, func(t *testing.T) {
@@ -71,14 +70,7 @@ func serveWatched(t *testing.T, change func(*watchedWorld), ignored ...string) f
 		Lag: func() *lag.Tracker { return w.Tracker }, Commits: w.Pipeline.AppendOffsets,
 	})
 	require.NoError(t, err)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		q := r.URL.Query()
-		for _, name := range ignored {
-			q.Del(name)
-		}
-		r.URL.RawQuery = q.Encode()
-		handler.ServeHTTP(w, r)
-	}))
+	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
 	return func(args ...string) string {
 		got := runArgs(append(args, "--server", server.URL))
@@ -107,13 +99,9 @@ func TestTopicsShowTraffic(t *testing.T) {
 }
 
 func TestGroupsOfTopic(t *testing.T) {
-	list := serveWatched(t, func(*watchedWorld) {})("groups", "--topic", "clicks", "--sort", "name")
+	run := serveWatched(t, func(*watchedWorld) {})
+	list := run("groups", "--topic", "clicks", "--sort", "name")
 	require.Regexp(t, `archive .* offsets audit .* subscription search .* subscription$`, list)
-	require.NotContains(t, list, "ledger")
-
-	run := serveWatched(t, func(*watchedWorld) {}, "topic")
-	list = run("groups", "--topic", "clicks", "--sort", "name")
-	require.Regexp(t, `audit .* search .* too old to filter by topic`, list)
 	require.NotContains(t, list, "ledger")
 	require.Contains(t, run("groups", "--topic", "clicsk"), "did you mean clicks?")
 }

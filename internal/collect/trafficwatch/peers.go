@@ -2,6 +2,7 @@ package trafficwatch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -55,10 +56,18 @@ func (w *Watcher) ask(ctx context.Context, broker kafka.NodeID, r request, respo
 	return rowvalue.Decode(body, response)
 }
 
+// ErrReadBroker is the error of Config.AskPeer for a sidecar that cannot serve this one for a limited time, such as an upgrade.
+var ErrReadBroker = errors.New("the broker must be read directly")
+
 // readPeer returns no watermarks if the peer fails, which status reports. The topics are then not checked, because every sidecar would
-// otherwise query that broker.
-func (w *Watcher) readPeer(ctx context.Context, broker kafka.NodeID) (read traffic.Watermarks) {
-	if w.ask(ctx, broker, request{}, &read) != nil {
+// otherwise query that broker indefinitely.
+func (w *Watcher) readPeer(ctx context.Context, v *pipeline.View, broker kafka.NodeID) (read traffic.Watermarks) {
+	switch err := w.ask(ctx, broker, request{}, &read); {
+	case errors.Is(err, ErrReadBroker):
+		return w.leader(broker).read(ctx, v, func() []lag.Partition {
+			return partitionsByLeader(v.Image.Topics(), func(id kafka.NodeID) bool { return id == broker })[broker]
+		})
+	case err != nil:
 		return traffic.Watermarks{}
 	}
 	return read

@@ -38,7 +38,7 @@ type Config struct {
 	Rules    func() *grouprules.List
 	// NewReader returns a reader for a broker that this process is responsible for.
 	NewReader func(kafka.NodeID) logends.Reader
-	// AskPeer sends a request to a broker's sidecar, whose Watcher serves it.
+	// AskPeer sends a request to a broker's sidecar, whose Watcher serves it. It returns ErrReadBroker if NewReader must stand in.
 	AskPeer func(ctx context.Context, broker kafka.NodeID, request []byte) ([]byte, error)
 }
 
@@ -97,7 +97,7 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View) {
 				if isOwn(id) {
 					read = w.leader(id).read(ctx, v, func() []lag.Partition { return led[id] })
 				} else {
-					read = w.readPeer(ctx, id)
+					read = w.readPeer(ctx, v, id)
 				}
 				w.Registry.Add(topics, id, &read, time.Now().UnixMilli())
 				return func() {}

@@ -31,6 +31,7 @@ type world struct {
 	tb       testing.TB
 	began    time.Time
 	metadata []string
+	peerErr  error // for a broker without a watcher
 
 	mu        sync.Mutex
 	stoppedAt time.Time
@@ -44,6 +45,7 @@ type world struct {
 
 func newWorld(tb testing.TB, brokers, topics, partitions int) *world {
 	w := &world{tb: tb, began: time.Now(), requests: make(map[kafka.NodeID]int), watchers: make(map[kafka.NodeID]*Watcher)}
+	w.peerErr = errors.New("connection refused")
 	for id := 1; id <= brokers; id++ {
 		w.metadata = append(w.metadata, fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"fenced":false}`, id))
 	}
@@ -114,7 +116,7 @@ func (w *world) add(id kafka.NodeID) (*Watcher, *webtest.Cluster) {
 func (w *world) askPeer(ctx context.Context, id kafka.NodeID, request []byte) (response []byte, err error) {
 	var peer *Watcher
 	if w.change(func() { peer = w.watchers[id] }); peer == nil {
-		return nil, errors.New("connection refused")
+		return nil, w.peerErr
 	}
 	response, err = peer.Serve(ctx, request)
 	w.change(func() { w.peerBytes += len(response) })
@@ -202,6 +204,19 @@ func TestMissingPeerIsNoSilence(t *testing.T) {
 		pass(10 * time.Minute)
 		assert.Empty(t, problemOf(first))
 		assert.Empty(t, first.Registry.Notable(), "the messages of the gap are no surge")
+	})
+}
+
+func TestSilenceIsSeenDuringAnUpgrade(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 2, 1, 2)
+		w.peerErr = ErrReadBroker
+		first, _ := w.start(1)
+		pass(10 * time.Minute)
+		require.Empty(t, problemOf(first))
+		w.change(func() { w.stoppedAt = time.Now() })
+		pass(10 * time.Minute)
+		assert.True(t, first.Registry.Of(firstTopic).IsUnusual)
 	})
 }
 

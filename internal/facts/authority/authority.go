@@ -13,7 +13,7 @@ type Metadata struct {
 	// Broker is the sidecar's local broker.
 	Broker kafka.NodeID `json:"-"`
 	// Offset is the offset of the last record in the image. It is kafka.UnknownOffset if the sidecar has no metadata,
-	// or runs a release that does not send this summary.
+	// or has not sent this summary.
 	Offset kafka.Offset `json:"offset"`
 	// Current is true if the sidecar is following the metadata log.
 	Current bool `json:"current"`

@@ -15,7 +15,6 @@ import (
 
 const (
 	// metadataHeader is the HTTP header in which sidecars exchange an authority.Metadata, in requests and responses.
-	// Older releases neither send nor read it.
 	metadataHeader = "Kraftside-Metadata"
 	// maxLeaders keeps that header under maxHeaderBytes. Kafka's default is 50 partitions.
 	maxLeaders = 1000

@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -47,8 +46,6 @@ type fanOut struct {
 	partition int32
 	// forClient is set if a client waits for the result. Other requests always wait for unresponsive peers.
 	forClient bool
-	// optional is set if older releases lack the route, and have nothing to contribute to the response.
-	optional bool
 	// suffices, if not nil, reports whether the responses of peerRequest.first make further requests unnecessary.
 	suffices func() bool
 
@@ -225,10 +222,6 @@ func (a *fanOut) mustWait() bool {
 func (a *fanOut) parsed(claims []int32, take func(answer) ([]int32, error)) *outcome {
 	sidecars := []authority.Sidecar{{Metadata: *a.own, Claims: slices.Clone(claims)}}
 	missing := a.each(func(got answer) (bool, error) {
-		if refused, is := errors.AsType[*statusError](got.err); is && a.optional && refused.body.Code == codeNotFound {
-			sidecars = append(sidecars, authority.Sidecar{Metadata: *got.metadata, Claims: a.ledBy(got.peer.broker)})
-			return true, nil
-		}
 		if got.err != nil {
 			return true, got.err
 		}
@@ -239,14 +232,4 @@ func (a *fanOut) parsed(claims []int32, take func(answer) ([]int32, error)) *out
 		return true, err
 	})
 	return &outcome{Roles: authority.Decide(sidecars).About(a.partition), fanOut: a, missing: missing}
-}
-
-// ledBy returns the __consumer_offsets partitions that a broker leads in this sidecar's metadata.
-func (a *fanOut) ledBy(broker kafka.NodeID) (partitions []int32) {
-	for partition, leader := range a.own.Leaders {
-		if leader.Broker == broker {
-			partitions = append(partitions, int32(partition))
-		}
-	}
-	return partitions
 }

@@ -172,8 +172,8 @@ func (l *lookup) take(a answer) (more bool, err error) {
 	return more, nil
 }
 
-// knowsItCoordinates reports whether a peer's own metadata makes its broker the group's coordinator. Older releases do
-// not send their metadata, and are trusted.
+// knowsItCoordinates reports whether a peer's own metadata makes its broker the group's coordinator. A peer whose
+// summary has no offset polls the metadata, or has too many leaders to send, and is trusted.
 func (l *lookup) knowsItCoordinates(peer *authority.Metadata) bool {
 	return peer.Offset == kafka.UnknownOffset ||
 		int(l.partition) < len(peer.Leaders) && peer.Leaders[l.partition].Broker == peer.Broker

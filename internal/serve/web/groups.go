@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
+	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/describe"
@@ -87,6 +87,16 @@ func parseFilter(r *http.Request) (url.Values, *groupfilter.Filter, error) {
 	return q, filter, nil
 }
 
+// parseSelector parses the parameters that select groups by their findings and labels. Each may be repeated.
+func parseSelector(q url.Values) (*groupfilter.Selector, error) {
+	list := func(name string) string { return strings.Join(q[name], ",") }
+	selector, err := groupfilter.ParseSelector(list("severity"), list("kind"), list("label"))
+	if err != nil {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "%v", err)
+	}
+	return selector, nil
+}
+
 // parseMatch returns a predicate for the "match" query parameter, which is a regular expression. If the parameter is
 // absent, every name matches.
 func parseMatch(q url.Values) (func(name string) bool, error) {
@@ -123,23 +133,23 @@ func (s *Server) describeListed(v *pipeline.View, g *pipeline.Group, l *lag.Grou
 
 // pageOfSelected is like pageOfGroups, but describes only the groups that match the filter and the selector in q.
 func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Values, filter *groupfilter.Filter, describe describer) error {
-	selected, describeSelected, err := s.selectGroups(r, q, filter, describe)
+	describeSelected, err := s.selectGroups(r, q, filter, describe)
 	if err != nil {
 		return err
 	}
-	return s.writePage(w, r, q, selected, describeSelected)
+	return s.pageOfGroups(w, r, q, describeSelected)
 }
 
-// selectGroups returns the selection in q, and a function that describes a group if it matches that selection and the filter.
+// selectGroups returns a function that describes a group if it matches the filter and the selector in q.
 func (s *Server) selectGroups(r *http.Request, q url.Values, filter *groupfilter.Filter, describe describer) (
-	selection, func(*pipeline.View, *pipeline.Group) (any, api.ReadAt), error,
+	func(*pipeline.View, *pipeline.Group) (any, api.ReadAt), error,
 ) {
 	selector, err := parseSelector(q)
 	if err != nil {
-		return selection{}, nil, err
+		return nil, err
 	}
 	checker, users, topic := s.pageChecker(), s.topicUsers(viewOf(r)), q.Get("topic")
-	return selection{selector, topic}, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+	return func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
 		usesTopic := ""
 		if topic != "" {
 			usesTopic = users.Use(g, topic)
@@ -159,37 +169,19 @@ func (s *Server) selectGroups(r *http.Request, q url.Values, filter *groupfilter
 
 // pageOfGroups writes one page of groups, merged from all sidecars. The describe argument is documented on ownGroups.
 func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Values, describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt)) error {
-	return s.writePage(w, r, q, selection{}, describe)
-}
-
-// writePage is like pageOfGroups, but applies the selection to the groups of the peers.
-func (s *Server) writePage(w http.ResponseWriter, r *http.Request, q url.Values, selected selection,
-	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
-) error {
-	requested, err := parsePage(q)
+	p, err := parsePage(q)
 	if err != nil {
 		return err
 	}
-	for p := requested; ; {
-		merged, err := s.mergePage(r, r.URL.EscapedPath(), q, p, selected, describe)
-		if err != nil {
-			return err
-		}
-		examined := merged.nextToken()
-		if merged.dropRejected(requested.limit); len(merged.groups) > 0 || !merged.more {
-			writeJSON(w, http.StatusOK, merged.encoded())
-			return nil
-		}
-		// Clients reject an empty page that is not the last, so continue after the rejected groups, in larger steps.
-		q.Set("after", examined)
-		q.Set("limit", strconv.Itoa(maxLimit))
-		if p, err = parsePage(q); err != nil {
-			return err
-		}
+	merged, err := s.mergePage(r, r.URL.EscapedPath(), q, p, describe)
+	if err != nil {
+		return err
 	}
+	writeJSON(w, http.StatusOK, merged.encoded())
+	return nil
 }
 
-func (s *Server) mergePage(r *http.Request, path string, q url.Values, p page, selected selection,
+func (s *Server) mergePage(r *http.Request, path string, q url.Values, p page,
 	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
 ) (*groupList, error) {
 	v := viewOf(r)
@@ -202,12 +194,6 @@ func (s *Server) mergePage(r *http.Request, path string, q url.Values, p page, s
 	parts := []*groupList{own}
 	roles := asked.parsed(own.OffsetsPartitions, func(a answer) ([]int32, error) {
 		part, err := parseGroups(a, p)
-		if err == nil {
-			err = part.reselect(selected.selector, a.peer)
-		}
-		if err == nil {
-			err = part.reselectByTopic(selected.topic, a.peer)
-		}
 		if err != nil {
 			return nil, err
 		}

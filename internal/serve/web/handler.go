@@ -44,6 +44,7 @@ const (
 	codeForbidden    = "forbidden"
 	codeNotFound     = "notFound"
 	codeMethod       = "methodNotAllowed"
+	codeOtherVersion = "otherVersion"
 	codeTooLarge     = "tooLarge"
 	codeBusy         = "busy"
 	codeLoading      = "loading"

@@ -12,7 +12,6 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/pipeline"
@@ -26,11 +25,10 @@ var incidentList = newestFirst[api.Incident]{
 		err := json.Unmarshal(body, &l)
 		return l.Incidents, l.Next, l.Completeness, err
 	},
-	join:     joinIncidentCopies,
-	compare:  merge.CompareIncidents,
-	token:    func(i *api.Incident) string { return newToken(fmt.Sprintf("%d@%s", i.Start, i.ID)) },
-	path:     "/v1/incidents",
-	optional: true,
+	join:    joinIncidentCopies,
+	compare: merge.CompareIncidents,
+	token:   func(i *api.Incident) string { return newToken(fmt.Sprintf("%d@%s", i.Start, i.ID)) },
+	path:    "/v1/incidents",
 }
 
 // joinIncidentCopies merges only the records that have the same position in the list. Merging records with different
@@ -117,8 +115,7 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 	}
 	out.Incidents = merge.Incidents(out.Incidents)
 	if isOne {
-		// A peer of an earlier release ignores a subject that is not a group.
-		out.Incidents = slices.DeleteFunc(out.Incidents, func(i api.Incident) bool { return subject.OfIncident(&i) != only || !selects(&i) })
+		out.Incidents = slices.DeleteFunc(out.Incidents, func(i api.Incident) bool { return !selects(&i) })
 		if out.Next = ""; len(out.Incidents) > p.limit {
 			out.Incidents, out.Next = out.Incidents[:p.limit], incidentList.token(&out.Incidents[p.limit-1])
 		}

@@ -115,16 +115,13 @@ func TestIncidentPages(t *testing.T) {
 	})
 }
 
-func TestIncidentsWithOlderPeer(t *testing.T) {
+func TestIncidentsWithFailingPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := withIncidents(t)
-		s.sidecars[2].faulty = handler(notFound) // the coordinator's sidecar
+		s.sidecars[2].faulty = http.NotFoundHandler() // the coordinator's sidecar
 		got := s.incidents(t, "")
 		require.Equal(t, []string{"open5", "moved30", "unseen60"}, incidentIDs(got.Incidents))
-		require.Empty(t, got.Missing)
-
-		s.sidecars[2].faulty = http.NotFoundHandler() // not a sidecar at all
-		require.Len(t, s.incidents(t, "").Missing, 1)
+		require.Len(t, got.Missing, 1)
 	})
 }
 

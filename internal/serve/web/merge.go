@@ -24,8 +24,6 @@ type encodedGroup struct {
 	id   string
 	at   api.ReadAt
 	json json.RawMessage
-	// rejected is set if a peer listed the group although the request does not select it.
-	rejected bool
 }
 
 // ownGroups returns up to a page of the groups that v is responsible for. describe returns the response value for a

@@ -21,8 +21,7 @@ type newestFirst[E any] struct {
 	compare func(a, b *E) int // negative if a comes first
 	token   func(*E) string
 
-	path     string // the route to request from peers; by default the route of the client's request
-	optional bool   // a peer may lack the route, as in fanOut
+	path string // the route to request from peers; by default the route of the client's request
 }
 
 // part holds the elements that one sidecar contributes to a page of a list.
@@ -52,7 +51,6 @@ func (n *newestFirst[E]) page(s *Server, r *http.Request, q url.Values, p page, 
 	list []E, next string, has api.Completeness, err error) {
 	v := viewOf(r)
 	asked := s.peers.get(r, v, cmp.Or(n.path, r.URL.EscapedPath()), q, p.bytes)
-	asked.optional = n.optional
 	ours, err := own(v)
 	if err != nil {
 		return nil, "", has, err

@@ -6,11 +6,13 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/web/api"
 )
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	protocolversion.Set(w.Header())
 	bug := fault.Catch(func() { s.routes.ServeHTTP(w, r) })
 	if bug == nil {
 		return

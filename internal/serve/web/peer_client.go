@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/facts/authority"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -123,6 +124,7 @@ func (c *client) open(
 	// retries a POST only if this header is present. A nil value keeps the header from being sent.
 	r.Header["Idempotency-Key"] = nil
 	maps.Copy(r.Header, header)
+	protocolversion.Set(r.Header)
 	if c.guard.tokens != nil {
 		r.Header.Set("Authorization", "Bearer "+c.guard.tokens.Get()[0].text)
 	}
@@ -137,15 +139,17 @@ func (c *client) open(
 	return response, nil
 }
 
-// identify returns an error if the response came from a sidecar other than p.
+// identify returns an error if the response came from a sidecar other than p, or has another protocol version.
 func (c *client) identify(p peer, response *http.Response) error {
 	if its, ours := response.Header.Get(clusterHeader), call(c.clusterID); its != "" && ours != "" && its != ours {
 		return fmt.Errorf("the peer sidecar belongs to cluster %.100s, not %s", its, ours)
 	}
-	// Older releases do not send this header.
 	if its := response.Header.Get(brokerHeader); its != "" && its != nodeText(p.broker) {
 		return fmt.Errorf("the sidecar at %s belongs to broker %.20s; if broker %s has a sidecar, set peers.address",
 			p.address, its, nodeText(p.broker))
+	}
+	if err := protocolversion.Check(response); err != nil {
+		return fmt.Errorf("its sidecar %w; upgrade all sidecars to the same release", err)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/pipeline"
 )
 
 // readingsReports is the response of /v1/readings.
@@ -33,24 +33,30 @@ func (s *Server) readings(w http.ResponseWriter, r *http.Request) error {
 }
 
 // PeerReadings returns the peers' reports. The sidecars that may report the cluster query every peer, and the others query one of
-// those, so the number of requests grows linearly with the cluster. It may block for Peers.Timeout.
-func (s *Server) PeerReadings(ctx context.Context) (all []readings.Report) {
+// those, so the number of requests grows linearly with the cluster. If none of those responds, as during an upgrade, any sidecar may
+// have to report the cluster, and queries every peer. It may block for twice Peers.Timeout.
+func (s *Server) PeerReadings(ctx context.Context) []readings.Report {
 	v := s.o.View()
-	request := peerRequest{path: "/v1/readings", omitsMetadata: true}
-	hubs := likelyReporters(v.Image)
-	isRelayed := !slices.Contains(hubs, v.NodeID) && summarize(v, s.o.Now()).Current
-	if isRelayed {
-		request.query = url.Values{"relay": {"true"}}
-		request.only = hubs
-		request.first = []kafka.NodeID{hubs[len(hubs)-1]}
+	direct := peerRequest{path: "/v1/readings", omitsMetadata: true}
+	if hubs := likelyReporters(v.Image); !slices.Contains(hubs, v.NodeID) && summarize(v, s.o.Now()).Current {
+		relayed := direct
+		relayed.query, relayed.only, relayed.first = url.Values{"relay": {"true"}}, hubs, hubs[len(hubs)-1:]
+		if all, hasResponse := s.fetchReadings(ctx, v, relayed); hasResponse {
+			return all
+		}
 	}
+	all, _ := s.fetchReadings(ctx, v, direct)
+	return all
+}
+
+func (s *Server) fetchReadings(ctx context.Context, v *pipeline.View, request peerRequest) (all []readings.Report, hasResponse bool) {
 	s.peers.send(ctx, v, request).each(func(a answer) (more bool, _ error) {
 		var got readingsReports
 		if a.err != nil || json.Unmarshal(a.body, &got) != nil {
 			return true, nil
 		}
-		all = append(all, got.Reports...)
-		return !isRelayed, nil
+		all, hasResponse = append(all, got.Reports...), true
+		return !request.query.Has("relay"), nil // one relay has every report
 	})
-	return all
+	return all, hasResponse
 }

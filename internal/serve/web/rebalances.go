@@ -117,7 +117,6 @@ func (w *rebalancesQuery) unobservedEpoch(v *pipeline.View, group string) int32 
 
 // pick returns the requested rebalances from the merged list.
 func (w *rebalancesQuery) pick(list []api.Rebalance) []api.Rebalance {
-	// Peers running an earlier release do not filter by ID.
 	list = slices.DeleteFunc(list, func(r api.Rebalance) bool { return w.id != "" && r.ID != w.id })
 	return list[:min(len(list), w.last)]
 }

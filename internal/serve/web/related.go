@@ -27,11 +27,11 @@ func (s *Server) addGroupProblems(r *http.Request, id subject.ID, d *api.Subject
 	if err != nil {
 		return err
 	}
-	selected, describeGroup, err := s.selectGroups(r, q, new(groupfilter.Filter), s.describeListed)
+	describeGroup, err := s.selectGroups(r, q, new(groupfilter.Filter), s.describeListed)
 	if err != nil {
 		return err
 	}
-	list, err := s.mergePage(r, "/v1/groups", q, p, selected, describeGroup)
+	list, err := s.mergePage(r, "/v1/groups", q, p, describeGroup)
 	if err != nil {
 		return err
 	}

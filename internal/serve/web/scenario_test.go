@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -79,6 +80,7 @@ func (s *scenario) add(node kafka.NodeID, o pipeline.Options, change func(*Optio
 	c.server.peers.dial = s.dial
 	c.listener = newMemoryServer(s.tb, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c.faulty != nil {
+			protocolversion.Set(w.Header())
 			c.faulty.ServeHTTP(w, r)
 			return
 		}

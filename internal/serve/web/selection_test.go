@@ -3,9 +3,7 @@ package web
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"slices"
 	"testing"
@@ -55,30 +53,16 @@ func selected(t *testing.T, s *scenario, path string) (ids []string, incomplete 
 func TestSelection(t *testing.T) {
 	s := labeledSidecars(t)
 	critical := []string{"g07", "g08", "g17", "g18", "g27", "g28", "g37", "g38"}
-	check := func(peerIsOld bool) {
-		for _, list := range []string{"/v1/groups?", "/v1/summaries?"} {
-			for query, want := range map[string][]string{
-				"severity=critical": critical, "severity=warning": nil, "kind=topicMissing": critical,
-				"severity=critical&label=team=a": critical[4:], "label=team=&severity=critical": critical[:4],
-			} {
-				got, incomplete := selected(t, s, list+query)
-				require.Equal(t, want, got, list+query)
-				require.Equal(t, peerIsOld && list+query == "/v1/summaries?kind=topicMissing", incomplete, list+query)
-			}
+	for _, list := range []string{"/v1/groups?", "/v1/summaries?"} {
+		for query, want := range map[string][]string{
+			"severity=critical": critical, "severity=warning": nil, "kind=topicMissing": critical,
+			"severity=critical&label=team=a": critical[4:], "label=team=&severity=critical": critical[:4],
+		} {
+			got, incomplete := selected(t, s, list+query)
+			require.Equal(t, want, got, list+query)
+			require.False(t, incomplete, list+query)
 		}
 	}
-	check(false)
-
-	peer := s.sidecars[2]
-	peer.faulty = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.URL.RawQuery = without(r.URL.Query(), "severity", "kind", "label")
-		response := httptest.NewRecorder()
-		peer.server.ServeHTTP(response, r)
-		maps.Copy(w.Header(), response.Header())
-		w.Header().Del("Content-Length")
-		_, _ = w.Write(regexp.MustCompile(`,\s*"findingKinds":[^\]]*\]`).ReplaceAll(response.Body.Bytes(), nil))
-	})
-	check(true)
 
 	require.Equal(t, http.StatusBadRequest, s.sidecars[1].get("/v1/groups?label=team").StatusCode)
 }

@@ -4,7 +4,8 @@
 // Each request is served from a single pipeline.View, so the offsets in a response apply to all of it. A sidecar
 // reports the groups that it is responsible for (View.Answers) and fetches the rest from its peers, concurrently, with
 // a timeout, and over one hop at most (plus one for broker log events). Package authority decides whose part counts. A
-// peer that the response depends on and that does not respond is listed as missing, never silently skipped.
+// peer that the response depends on and that does not respond is listed as missing, never silently skipped. So
+// is a peer with another protocol version.
 //
 // See Access for access control. Names that come from Kafka are untrusted. They are emitted only as JSON strings, and
 // every API response declares its content type and disables MIME sniffing.
@@ -186,7 +187,8 @@ func (s *Server) newRoutes() *http.ServeMux {
 func (s *Server) handlers() map[string]http.Handler {
 	all, limits := ui.Routes(), newLimiter()
 	open := func(path string, h handler) { all[path] = h }
-	inV1 := func(h handler) handler { return s.guard.protect(limits.limit(s.withIdentity(s.withView(h)))) }
+	protect := func(h handler) handler { return s.guard.protect(sameVersionOnly(h)) }
+	inV1 := func(h handler) handler { return protect(limits.limit(s.withIdentity(s.withView(h)))) }
 	v1 := func(path string, h handler) { all[path] = inV1(h) }
 
 	open("/healthz", s.healthz)
@@ -216,18 +218,18 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/subscriptions", s.subscriptions)
 	v1("/v1/verify", s.verify)
 	v1("/v1/openapi.json", openAPI)
-	all["/v1/events"] = s.guard.protect(s.withIdentity(s.events)) // long-lived, so exempt from the limiter
+	all["/v1/events"] = protect(s.withIdentity(s.events)) // long-lived, so exempt from the limiter
 	all["/v1/whatif"] = poster(inV1(s.whatif))
 	v1("/v1/alert-claims", s.alertClaims)
 	v1("/v1/alert-records", s.alertRecords)
 	v1("/v1/readings", s.readings)
-	all["/v1/backfill"] = poster(s.guard.protect(limits.limit(s.withIdentity(s.backfill))))
+	all["/v1/backfill"] = poster(protect(limits.limit(s.withIdentity(s.backfill))))
 	// These routes have their own limiters, because all peers poll them constantly and their requests block while the broker
 	// hangs.
-	all["/v1/ends"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.ends))))
-	all["/v1/traffic"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.traffic))))
+	all["/v1/ends"] = poster(protect(newLimiter().limit(s.withIdentity(s.ends))))
+	all["/v1/traffic"] = poster(protect(newLimiter().limit(s.withIdentity(s.traffic))))
 	// This one too, because the requests that cause it may occupy all slots for peers.
-	all["/v1/broker-log"] = poster(s.guard.protect(newLimiter().limit(s.withIdentity(s.brokerLog))))
+	all["/v1/broker-log"] = poster(protect(newLimiter().limit(s.withIdentity(s.brokerLog))))
 	return all
 }
 

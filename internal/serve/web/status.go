@@ -55,7 +55,7 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
 
 // addPeerStatus merges part, the status of peer p, into out.
 func addPeerStatus(out *api.Status, p peer, part *api.Status, roles *outcome) {
-	// A peer still claims partitions that have moved if it runs an older release, or if this sidecar is behind too.
+	// A peer still claims partitions that have moved if this sidecar is behind too.
 	if rejected := roles.Rejected(p.broker); roles.Superseded(p.broker) {
 		part.Groups = api.GroupsStatus{Counts: api.NoCounts()}
 		part.OpenRebalances, part.Busiest, part.RecentChanges, part.Attention, part.Lag = nil, nil, nil, nil, nil

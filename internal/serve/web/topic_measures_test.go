@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,14 +12,6 @@ import (
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
-
-// ignoring makes a sidecar ignore some query parameters, like an earlier release.
-func ignoring(peer *sidecar, names ...string) {
-	peer.faulty = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.URL.RawQuery = without(r.URL.Query(), names...)
-		peer.server.ServeHTTP(w, r)
-	})
-}
 
 func TestSizesComeFromAllSidecars(t *testing.T) {
 	s := manySidecars(t, 2, func(id kafka.NodeID, o *Options) {
@@ -40,7 +31,7 @@ func TestSizesComeFromAllSidecars(t *testing.T) {
 	require.Nil(t, size(""))
 	require.Equal(t, &api.TopicSize{Bytes: new(int64(300))}, size("&measure=true"))
 
-	ignoring(s.sidecars[2], "measure")
+	s.sidecars[2].server.o.TopicSizes = nil
 	partial := size("&measure=true")
 	require.True(t, partial.IsBound)
 	require.EqualValues(t, 100, *partial.Bytes)
@@ -62,9 +53,4 @@ func TestGroupsOfTopic(t *testing.T) {
 		require.Equal(t, want, got, list)
 		require.False(t, incomplete, list)
 	}
-
-	ignoring(s.sidecars[2], "topic")
-	got, incomplete := selected(t, s, "/v1/groups?topic=orders")
-	require.Equal(t, want, got)
-	require.True(t, incomplete, "the groups that only have offsets may be missing")
 }

@@ -28,7 +28,7 @@ type whatifDetails struct {
 	api.Harm
 	Examined      []api.Examined
 	DeletedTopics []api.DeletedTopic
-	// These belong to the first page. Checks is nil if the sidecar's release has no verdict.
+	// These belong to the first page.
 	Checks          []api.SafetyCheck
 	Copying         *api.Copying
 	EmptyPartitions map[string]int

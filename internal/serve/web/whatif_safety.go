@@ -122,17 +122,11 @@ func (s *Server) checkCluster(v *pipeline.View, plan *whatif.Plan, changes []wha
 func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, details map[kafka.NodeID]*whatifDetails, freshest kafka.NodeID) {
 	empty := make(map[string]int)
 	f.Copying = details[v.NodeID].Copying
-	if details[freshest].Checks == nil { // this sidecar's checks say whether its own metadata is current
-		freshest = v.NodeID
-	}
 	for _, broker := range slices.Sorted(maps.Keys(details)) {
 		d := details[broker]
-		switch {
-		case d.Checks == nil:
-			f.HasOldSidecar = f.HasOldSidecar || safety.DependsOnGroups(f.Changes)
-		case broker == freshest:
+		if broker == freshest {
 			f.Checked = append(f.Checked, d.Checks...)
-		default:
+		} else {
 			f.Checked = append(f.Checked, safety.Firsthand(d.Checks)...)
 		}
 		for topic, partitions := range d.EmptyPartitions {

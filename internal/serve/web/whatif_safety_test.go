@@ -313,8 +313,8 @@ func TestSafety(t *testing.T) {
 			},
 		},
 		"new partitions without a sidecar": {plan: grow, change: isDown, verdict: "unknown", check: "data"},
-		"new partitions with an old sidecar": {
-			plan: grow, change: respondWith(4, http.StatusOK, `{"groups":[],"offsetsPartitions":[3]}`), verdict: "unknown", reason: "too old",
+		"new partitions with a sidecar of another version": {
+			plan: grow, change: func(s *scenario) { s.sidecars[4].runRelease060() }, verdict: "unknown", check: "data",
 		},
 		"new partitions on a broker that is down": {
 			plan: grow, minISR: "3", records: []string{fmt.Sprintf(fenced, 4)}, verdict: "unknown", check: "availability",

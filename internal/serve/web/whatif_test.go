@@ -2,8 +2,6 @@ package web
 
 import (
 	"fmt"
-	"io"
-	"net/http"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -44,10 +42,5 @@ func TestDeletedTopicListsTheStoppedGroupsOfAllSidecars(t *testing.T) {
 		}
 		require.Equal(t, []api.DeletedTopic{{Topic: "orders", Groups: want}}, deleted())
 		require.Equal(t, ids, decode[api.OneTopic](t, s.sidecars[1].get("/v1/topics/orders")).OffsetsOnlyGroups)
-
-		s.sidecars[2].faulty = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(w, `{"groups":[],"offsetsPartitions":[1]}`)
-		})
-		require.Equal(t, "an instance is too old to count unconsumed messages", deleted()[0].Problem)
 	})(t)
 }

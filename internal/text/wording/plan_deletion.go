@@ -4,7 +4,7 @@ import "github.com/kraftside/kraftside/internal/text/humanize"
 
 // These explain why the unconsumed messages in a topic that a plan deletes cannot be counted.
 const (
-	PlanSidecarTooOld    = "an instance is too old to count unconsumed messages"
+	PlanNotCounted       = "an instance did not count unconsumed messages"
 	PlanLagNotMeasured   = "consumer lag is not measured"
 	PlanNoLagYet         = "the group has no committed offsets, or its lag has not been measured yet"
 	PlanOffsetOutOfRange = "a committed offset is outside the log"

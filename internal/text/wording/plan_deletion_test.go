@@ -4,7 +4,7 @@ import "testing"
 
 func TestPlanDeletion(t *testing.T) {
 	requireGolden(t, "plan_deletion", samples{
-		"PlanSidecarTooOld":         {PlanSidecarTooOld},
+		"PlanNotCounted":            {PlanNotCounted},
 		"PlanLagNotMeasured":        {PlanLagNotMeasured},
 		"PlanNoLagYet":              {PlanNoLagYet},
 		"PlanOffsetOutOfRange":      {PlanOffsetOutOfRange},

@@ -125,8 +125,6 @@ type Facts struct {
 	MovedCoordinators []int32
 	// Checked holds the results of Cluster.Check, DeletedTopic.Check and Stopped, which only a server can compute.
 	Checked []api.SafetyCheck
-	// HasOldSidecar is set if some of those results are missing, because a sidecar's release has no verdict.
-	HasOldSidecar bool
 }
 
 // Decide returns the verdict.
@@ -135,8 +133,8 @@ func Decide(f *Facts) *api.Safety {
 	isUnchecked := func(name string) bool {
 		return !slices.ContainsFunc(all, func(c check) bool { return c.Name == name || c.Name == data })
 	}
-	if f.HasOldSidecar || slices.ContainsFunc(plan(f.Changes).atStake(), isUnchecked) {
-		all = append(all, unknown(data, "an instance is too old to check everything that the verdict needs", "upgrade kraftside"))
+	if slices.ContainsFunc(plan(f.Changes).atStake(), isUnchecked) {
+		all = append(all, unknown(data, "not everything that the verdict needs was checked", "run kraftside status to see what is missing"))
 	} else if DependsOnGroups(f.Changes) {
 		all = append(all, safe(applications, "no Kafka Streams application shuts down"))
 	}

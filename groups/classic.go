@@ -166,19 +166,3 @@ func (g *Group) WatchesRacks() bool {
 		return (m.ID == g.Classic.Leader || g.Polled) && m.RackID != ""
 	})
 }
-
-// EachWatches reports whether every member of a classic group, not only the group leader, rejoins when its topics
-// change. librdkafka clients behave this way. They can be recognized because they send empty user data, whereas other
-// clients send null.
-//
-// Deprecated: KafkaJS, kafka-python and aiokafka also send empty user data, so the result is wrong for them.
-func (g *Group) EachWatches() bool {
-	return g != nil && slices.ContainsFunc(g.Members, func(m *Member) bool {
-		var sent record.ConsumerProtocolSubscription
-		if m.Classic == nil {
-			return false
-		}
-		_, err := sent.Parse(m.Classic.Subscription)
-		return err == nil && sent.UserData != nil && len(sent.UserData) == 0
-	})
-}

@@ -169,7 +169,6 @@ func TestBadRows(t *testing.T) {
 		"batch number":         {"C\x00\x00\x00\x09", "\x08"},
 		"batch":                {"C\x00\x00\x00\x09", "\x09"},
 		"group value":          {"G\x00\x00\x00\x00\x01key", "\xff"},
-		"hash":                 {"Hgroup", "x"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()

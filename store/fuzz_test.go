@@ -87,7 +87,6 @@ func FuzzRows(f *testing.F) {
 	f.Add([]byte{})
 	f.Add((&metadataRow{generation: 1}).append(nil))
 	f.Add((&PartitionOffset{Next: 7}).append(nil))
-	f.Add((&HashRecord{Verdict: "match"}).append(nil))
 	f.Add(appendGroupRow(nil, &groups.Row{Offset: 3, Value: []byte("v")}))
 	f.Add(appendTopicHead(nil, "topic"))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -100,11 +99,6 @@ func FuzzRows(f *testing.F) {
 			again, err := readPartitionOffset(p.append(nil))
 			require.NoError(t, err)
 			require.Equal(t, p, again)
-		}
-		if h, err := readHashRecord(b); err == nil {
-			again, err := readHashRecord(h.append(nil))
-			require.NoError(t, err)
-			require.Equal(t, h, again)
 		}
 		if list, err := readDirectories(b); err == nil {
 			require.True(t, bytes.Equal(b, appendDirectories(nil, list)))

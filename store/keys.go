@@ -16,7 +16,7 @@ const (
 	offsetsFamily    = 'O'
 	imageFamily      = 'I'
 	groupsFamily     = 'G'
-	hashFamily       = 'H' // see hashes.go
+	hashFamily       = 'H' // only release 0.1.0 wrote these rows, which are never read; Rebuild deletes them
 	modelFamily      = 'T'
 	rebalancesFamily = 'R'
 	exportsFamily    = 'X'

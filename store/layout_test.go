@@ -13,7 +13,6 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/topichash"
 )
 
 // The files in testdata/layout illustrate the rows described in store/FORMAT.md. The commands are:
@@ -25,7 +24,6 @@ import (
 //	offset partition=N next=O
 //	start partition=N       restart the partition from the beginning
 //	model NAME=VALUE...
-//	hash GROUP
 //	commit                  flush, and print the durable offsets
 //	rows [family=X]         print every row
 //	reopen                  reopen the store, and print the durable offsets
@@ -64,11 +62,6 @@ func (l *layout) run(t *testing.T, c *datadriven.TestData) string {
 		for _, arg := range c.CmdArgs {
 			l.store.Model(arg.Key, []byte(arg.Vals[0]))
 		}
-	case "hash":
-		l.store.Hash(c.CmdArgs[0].Key, HashRecord{
-			Type: groups.Share, Epoch: 3, Scheme: topichash.Kafka, Stored: -1, Computed: 258, MetadataOffset: 4,
-			Verdict: topichash.Stale, Since: start.UnixMilli(),
-		})
 	case "commit":
 		require.NoError(t, l.store.Flush())
 		return durableText(l.store)

@@ -15,10 +15,6 @@ import (
 type State struct {
 	Image *image.MetadataImage
 	Model iter.Seq2[string, []byte]
-	// Hashes may be nil.
-	//
-	// Deprecated: kraftside no longer stores hash records. See HashRecord.
-	Hashes iter.Seq2[string, HashRecord]
 	// Rebalances must begin with the deletion of the rows that they replace.
 	Rebalances iter.Seq[rebalance.Row]
 	// Exports replace the exports of the partitions in ExportsOf.
@@ -119,11 +115,6 @@ func (s *Store) replaceRows(state State) {
 	}
 	for name, row := range state.Model {
 		s.Model(name, row)
-	}
-	if state.Hashes != nil {
-		for group, h := range state.Hashes {
-			s.Hash(group, h)
-		}
 	}
 	for r := range state.Rebalances {
 		s.Rebalance(r)

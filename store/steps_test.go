@@ -1,7 +1,6 @@
 package store
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -15,11 +14,11 @@ func TestStepForEachFormat(t *testing.T) {
 	require.Equal(t, Format, 1+len(migrations), "each format needs a migration from the previous format")
 }
 
-// addLetter returns a migration that appends a letter to every verdict, so applying it twice or partially is
+// addLetter returns a migration that appends a letter to every model row, so applying it twice or partially is
 // detectable.
 func addLetter(letter string) migration {
 	return func(db *pebble.DB, b *pebble.Batch) error {
-		from, to := family(hashFamily)
+		from, to := family(modelFamily)
 		it, err := db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 		if err != nil {
 			return err
@@ -44,7 +43,7 @@ func TestKilledInSteps(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	w := newWorld(t, 3)
 	w.store = open(t, memOptions(mem))
-	for len(w.hashes) < 3 {
+	for len(w.model) < 3 {
 		w.turn()
 	}
 	require.NoError(t, w.store.Close())
@@ -60,7 +59,7 @@ func TestKilledInSteps(t *testing.T) {
 		o.OnMismatch = Fail
 		if s, warning, err := Open("dir", o); err == nil {
 			require.Nil(t, warning, found.what)
-			requireVerdicts(t, s, w, "", found.what)
+			requireModel(t, s, w, "", found.what)
 		} else {
 			require.ErrorIs(t, err, ErrMismatch, found.what)
 			changed++
@@ -68,7 +67,7 @@ func TestKilledInSteps(t *testing.T) {
 		s, warning, err := Open("dir", later(found.fs))
 		require.NoError(t, err, found.what)
 		require.Nil(t, warning, found.what)
-		requireVerdicts(t, s, w, "ab", found.what)
+		requireModel(t, s, w, "ab", found.what)
 	}
 	require.Positive(t, changed)
 }
@@ -82,13 +81,13 @@ func TestMigrateReturnsTheLastBatchNumber(t *testing.T) {
 	require.EqualValues(t, 9, last)
 }
 
-// requireVerdicts checks that the store has the world's verdicts with letters appended, and closes the store.
-func requireVerdicts(t *testing.T, s *Store, w *world, letters, what string) {
-	hashes, err := s.LoadHashes()
+// requireModel checks that the store has the world's model rows with letters appended, and closes the store.
+func requireModel(t *testing.T, s *Store, w *world, letters, what string) {
+	model, err := s.LoadModel()
 	require.NoError(t, err, what)
-	require.Len(t, hashes, len(w.hashes), what)
-	for group, h := range w.hashes {
-		require.Equal(t, fmt.Sprint(h.Verdict, letters), string(hashes[group].Verdict), what)
+	require.Len(t, model, len(w.model), what)
+	for name, row := range w.model {
+		require.Equal(t, string(row)+letters, string(model[name]), what)
 	}
 	require.NoError(t, s.Close(), what)
 }

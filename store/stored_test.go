@@ -11,7 +11,6 @@ import (
 // Every field of a row's struct survives a round trip.
 func TestStoredFields(t *testing.T) {
 	isStored(t, (*PartitionOffset).append, readPartitionOffset)
-	isStored(t, (*HashRecord).append, readHashRecord)
 }
 
 func isStored[T comparable](t *testing.T, write func(*T, []byte) []byte, read func([]byte) (T, error)) {

@@ -21,7 +21,6 @@ import (
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
 	"github.com/kraftside/kraftside/rebalance"
-	"github.com/kraftside/kraftside/topichash"
 )
 
 // world models a sidecar's state in plain maps and generates random events. Its partition 0 of __consumer_offsets is
@@ -33,7 +32,6 @@ type world struct {
 	image      *image.MetadataImage
 	partitions map[int32]*worldPartition
 	model      map[string][]byte
-	hashes     map[string]HashRecord
 	rebalances map[int32]map[string][]byte
 	exports    map[ExportKey]ExportRow
 	changes    map[kafka.Offset][]byte
@@ -52,7 +50,7 @@ type worldPartition struct {
 func newWorld(t testing.TB, seed uint64) *world {
 	return &world{
 		t: t, rng: rand.New(rand.NewPCG(seed, 1)), image: image.Empty(), now: start,
-		partitions: map[int32]*worldPartition{}, model: map[string][]byte{}, hashes: map[string]HashRecord{},
+		partitions: map[int32]*worldPartition{}, model: map[string][]byte{},
 		rebalances: map[int32]map[string][]byte{rebalance.HistoryPartition: {}, 0: {}, 255: {}}, exports: map[ExportKey]ExportRow{},
 		changes: map[kafka.Offset][]byte{},
 	}
@@ -81,9 +79,7 @@ func (w *world) turn() {
 			w.metadata(w.records(1 + w.rng.IntN(4)))
 		case 4:
 			w.snapshot()
-		case 5:
-			w.hash()
-		case 6:
+		case 5, 6:
 			w.modelRow()
 		case 7:
 			w.start(1 + w.rng.Int32N(3))
@@ -240,20 +236,6 @@ func (w *world) group(number int32) {
 	}
 }
 
-func (w *world) hash() {
-	group := fmt.Sprintf("group-%d", w.rng.IntN(6))
-	if w.rng.IntN(4) == 0 {
-		delete(w.hashes, group)
-		w.store.ForgetHash(group)
-		return
-	}
-	w.hashes[group] = HashRecord{
-		Type: groups.Consumer, Epoch: w.rng.Int32(), Scheme: topichash.Kafka, Stored: int64(w.rng.Uint64()), Computed: int64(w.rng.Uint64()),
-		MetadataOffset: w.image.Provenance().Offset, Verdict: topichash.Stale, Since: w.now.UnixMilli(),
-	}
-	w.store.Hash(group, w.hashes[group])
-}
-
 func (w *world) modelRow() {
 	name := fmt.Sprintf("topic/%d", w.rng.IntN(6))
 	if w.rng.IntN(4) == 0 {
@@ -317,7 +299,7 @@ func (w *world) putRebalance(row rebalance.Row) {
 
 // state returns the world's current state in the form that Store.Rebuild takes.
 func (w *world) state() State {
-	return State{Image: w.image, Model: maps.All(w.model), Hashes: maps.All(w.hashes), Rebalances: w.rebalanceRows, ExportsOf: []int32{0, 1}, Exports: maps.All(w.exports), Changes: maps.All(w.changes)}
+	return State{Image: w.image, Model: maps.All(w.model), Rebalances: w.rebalanceRows, ExportsOf: []int32{0, 1}, Exports: maps.All(w.exports), Changes: maps.All(w.changes)}
 }
 
 func (w *world) rebalanceRows(yield func(rebalance.Row) bool) {
@@ -335,7 +317,7 @@ func (w *world) rebalanceRows(yield func(rebalance.Row) bool) {
 
 // save returns a snapshot of the world. Its text form is generated only on demand.
 func (w *world) save() *world {
-	c := &world{image: w.image, model: maps.Clone(w.model), hashes: maps.Clone(w.hashes), partitions: map[int32]*worldPartition{}}
+	c := &world{image: w.image, model: maps.Clone(w.model), partitions: map[int32]*worldPartition{}}
 	c.rebalances, c.exports, c.changes = map[int32]map[string][]byte{}, maps.Clone(w.exports), maps.Clone(w.changes)
 	for number, rows := range w.rebalances {
 		c.rebalances[number] = maps.Clone(rows)
@@ -352,9 +334,6 @@ func (w *world) dump() string {
 	b.WriteString(imageText(w.image))
 	for _, name := range slices.Sorted(maps.Keys(w.model)) {
 		fmt.Fprintf(&b, "model %s = %s\n", name, w.model[name])
-	}
-	for _, group := range slices.Sorted(maps.Keys(w.hashes)) {
-		fmt.Fprintf(&b, "hash %s = %+v\n", group, w.hashes[group])
 	}
 	fmt.Fprintln(&b, "exports", w.exports)
 	for _, offset := range slices.Sorted(maps.Keys(w.changes)) {
@@ -400,9 +379,6 @@ func load(t testing.TB, s *Store) (w *world, err error) {
 		return w, err
 	}
 	if w.model, err = s.LoadModel(); err != nil {
-		return w, err
-	}
-	if w.hashes, err = s.LoadHashes(); err != nil {
 		return w, err
 	}
 	for number := range int32(2) {

@@ -56,13 +56,6 @@ func (s *Shares) Offsets(group string) ([]lag.ShareOffset, error) {
 	return nil, errNotAsked
 }
 
-// Ask queries each coordinator for the offsets of the given share groups, and drops all other groups from the cache.
-//
-// Deprecated: Use Poll, which also finds dropped records.
-func (s *Shares) Ask(ctx context.Context, client *kgo.Client, groups map[kafka.NodeID][]string) {
-	s.offsets.Store(new(s.describe(ctx, client, groups)))
-}
-
 // Poll queries each coordinator for the offsets of the given share groups, and drops all other groups from the cache. It
 // also reads __share_group_state to find the records that the groups have dropped. That needs READ on the topic,
 // without which lag.ShareOffset.Dropped stays nil.

@@ -138,8 +138,7 @@ func TestBrokerLogAsPeopleSaveIt(t *testing.T) {
 	flags += " --broker-log "
 	for name, paths := range map[string]string{
 		"gzip": save(zipped.Bytes()), "truncated gzip": save(zipped.Bytes()[:zipped.Len()-20]), "PowerShell": save(wide),
-		"carriage returns": save(bytes.ReplaceAll(log, []byte("\n"), []byte("\r"))),
-		"kubectl":          prefixed("[pod/kafka-0/kafka] "), "journald": prefixed("Dec 31 10:00:00 kafka-1 kafka-server-start.sh[812]: "),
+		"kubectl": prefixed("[pod/kafka-0/kafka] "), "journald": prefixed("Dec 31 10:00:00 kafka-1 kafka-server-start.sh[812]: "),
 		"overlapping files": save(log) + " " + save(log) + " " + save(nil), "explicit zone": save(log) + " --broker-log-zone +05:30",
 	} {
 		assert.Contains(t, certainCauses(t, "closed", flags+paths), "left normally", name)

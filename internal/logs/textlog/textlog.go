@@ -3,40 +3,27 @@ package textlog
 
 import (
 	"bufio"
-	"bytes"
 	"fmt"
 	"io"
 	"strings"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/runes"
-	"golang.org/x/text/transform"
+
+	"github.com/kraftside/kraftside/internal/platform/textfile"
 )
 
-// Decode returns the text of a log, which may be gzipped, or UTF-16 as PowerShell saves it.
+// Decode returns the text of a log, which may be gzipped.
 func Decode(r io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReaderSize(r, 256<<10)
-	start, _ := buffered.Peek(2) // the next read returns the error
-	switch string(start) {
-	case "\x1f\x8b":
-		return gzip.NewReader(buffered)
-	case "\xff\xfe", "\xfe\xff":
-		return transform.NewReader(buffered, unicode.BOMOverride(transform.Nop)), nil
+	if start, _ := buffered.Peek(2); string(start) != "\x1f\x8b" { // the next read returns the error
+		return textfile.NewReader(buffered), nil
 	}
-	// A client can put a carriage return into a line, so it ends lines only in a file that starts without any line feed.
-	if start, _ = buffered.Peek(64 << 10); bytes.Count(start, []byte("\r")) > 1 && !bytes.Contains(start, []byte("\n")) {
-		return transform.NewReader(buffered, runes.Map(returnToLineFeed)), nil
+	unzipped, err := gzip.NewReader(buffered)
+	if err != nil {
+		return nil, err
 	}
-	return buffered, nil
-}
-
-func returnToLineFeed(r rune) rune {
-	if r == '\r' {
-		return '\n'
-	}
-	return r
+	return textfile.NewReader(unzipped), nil
 }
 
 // ParseZone parses the name of a time zone, "local", or an offset such as +02:00.

@@ -58,9 +58,6 @@ func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
 		r.input = *bufio.NewReaderSize(nil, sampleSize)
 	}
 	r.input.Reset(&stickyReader{r: text})
-	if start, _ := r.input.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
-		_, _ = r.input.Discard(len(byteOrderMark)) // the bytes are buffered
-	}
 	sample, _ := r.input.Peek(sampleSize) // the last read returns the error
 	if isBinary(sample) {
 		return Summary{IsBinary: true}, nil
@@ -94,8 +91,6 @@ func (r *Reader) readJSON() error {
 	rest := bufio.NewReaderSize(io.MultiReader(bytes.NewReader(unread), &r.input), MaxLine)
 	return readText(rest, layout{}, &r.sorter)
 }
-
-const byteOrderMark = "\ufeff"
 
 func isBinary(sample []byte) bool {
 	// A log that was truncated while it was open starts with zeros, so those alone prove nothing.

@@ -1,6 +1,7 @@
 package textfile
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -24,14 +25,12 @@ func units(s string, little bool) (b []byte) {
 func TestDecode(t *testing.T) {
 	const text = "größe: 1\nпример: 中😀\n"
 	for name, saved := range map[string][]byte{
-		"as it is":              []byte(text),
-		"with a mark":           []byte("\ufeff" + text),
-		"Windows":               []byte("größe: 1\r\nпример: 中😀\r\n"),
-		"old Mac":               []byte("größe: 1\rпример: 中😀\r"),
-		"PowerShell":            units("\ufeffgröße: 1\r\nпример: 中😀\r\n", true),
-		"UTF-16, big":           units("\ufeff"+text, false),
-		"UTF-16 without a mark": units(text, true),
-		"the same, big":         units(text, false),
+		"as it is":    []byte(text),
+		"with a mark": []byte("\ufeff" + text),
+		"Windows":     []byte("größe: 1\r\nпример: 中😀\r\n"),
+		"old Mac":     []byte("größe: 1\rпример: 中😀\r"),
+		"PowerShell":  units("\ufeffgröße: 1\r\nпример: 中😀\r\n", true),
+		"UTF-16, big": units("\ufeff"+text, false),
 	} {
 		require.Equal(t, text, string(Decode(saved)), name)
 	}
@@ -46,6 +45,7 @@ func TestPlain(t *testing.T) {
 
 func TestYAMLError(t *testing.T) {
 	require.EqualError(t, YAMLError([]byte("a:\n  b: 1\n\tc: 2"), os.ErrInvalid), "line 3: indent with spaces, not tabs")
+	require.EqualError(t, YAMLError([]byte("```yaml\na: 1\n```\n"), os.ErrInvalid), "line 1: remove the Markdown code fence")
 	require.Equal(t, os.ErrInvalid, YAMLError([]byte("a:\n\t# b\n  c:\t2]"), os.ErrInvalid))
 }
 
@@ -73,11 +73,9 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// A Markdown code fence around the contents is removed, since a file may have been copied from a ticket or chat
-// together with its fence.
-func TestFence(t *testing.T) {
-	require.Equal(t, "\na: 1\nb: 2\n", string(Plain([]byte("```yaml\na: 1\nb: 2\n```\n"))))
-	require.Equal(t, "a: ```\n", string(Plain([]byte("a: ```\n"))))
+func TestReadNamesTheCauseOfNULs(t *testing.T) {
+	_, err := ReadFrom(bytes.NewReader(units("a: b", true)), "the plan", 100)
+	require.EqualError(t, err, "the plan is binary, or UTF-16 without a byte order mark; save it as UTF-8")
 }
 
 func TestYAMLErrorNamesTheLineOfAnInvalidByte(t *testing.T) {

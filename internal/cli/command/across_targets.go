@@ -16,14 +16,9 @@ import (
 // acrossTargets lets a command that queries one cluster accept several targets. It then runs once for each target.
 func acrossTargets(out *display.Output, c *cobra.Command) *cobra.Command {
 	s, runOne := &sidecarFlags{command: c}, c.RunE
-	// In released versions, these commands use the last of several --target flags.
-	c.Flags().BoolVar(&s.allTargets, "all-targets", false, "use every saved target")
-	c.Flags().Var(&s.targets, "targets", "use the saved targets with these comma-separated `NAMES`")
-	c.MarkFlagsMutuallyExclusive("target", "targets", "all-targets")
+	s.acceptSeveral()
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if len(s.targets) == 1 {
-			_ = c.Flag("target").Value.Set(s.targets[0]) // it accepts any name
-		}
+		s.targets = *c.Flag("target").Value.(*targetList)
 		clusters, err := s.clusters()
 		switch {
 		case err != nil:

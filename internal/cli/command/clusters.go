@@ -35,20 +35,16 @@ func (l *targetList) Set(text string) error {
 	return nil
 }
 
-// String implements pflag.Value. It returns the last name, which is the one that a command for one cluster uses.
-func (l *targetList) String() string {
-	if len(*l) == 0 {
-		return ""
-	}
-	return (*l)[len(*l)-1]
-}
+// String implements pflag.Value.
+func (l *targetList) String() string { return strings.Join(*l, ",") }
 
 // Type implements pflag.Value.
 func (*targetList) Type() string { return "string" }
 
 // acceptSeveral lets a command take several targets. Call it after addFlags.
 func (s *sidecarFlags) acceptSeveral() {
-	s.command.Flags().Lookup("target").Usage += "; can be repeated"
+	s.command.Flags().Lookup("target").Usage += "; can be repeated or comma-separated; also --targets"
+	withFlagAlias(s.command, "targets", "target")
 	s.command.Flags().BoolVar(&s.allTargets, "all-targets", false, "use every saved target")
 	s.command.MarkFlagsMutuallyExclusive("target", "all-targets")
 }

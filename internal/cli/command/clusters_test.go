@@ -43,7 +43,7 @@ func TestSeveralTargets(t *testing.T) {
 
 	assert.Regexp(t, `(?s)"prod".*"dev"`, runLine("status --target prod --target dev -o json").stdout)
 	assert.Contains(t, runLine("status --target prod,dev --token-file x").stderr, "cannot be combined with several targets")
-	assert.Contains(t, runLine("topics --target dev --target prod").stderr, "uses only the last target, prod")
+	assert.Contains(t, runLine("topics --target dev --target prod").stderr, "specify one --target")
 	assert.Contains(t, runLine("target add lab --bootstrap-server b:9092 --command-config absent").stderr, "absent")
 	assert.Contains(t, runLine("target add lab --bootstrap-server b:9092").stdout, "bootstrap server b:9092")
 }

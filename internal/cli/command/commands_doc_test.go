@@ -105,7 +105,6 @@ func commandsPage() string {
 	config.NewLoader(settings)
 	application := pick(root, "explain", "client-log", "client-log-quotes", "client-log-zone", "context", "kubeconfig", "namespace", "pods", "workload")
 	several := pick(root, "status", "all-targets", "target")
-	several.AddFlagSet(pick(root, "explain", "targets"))
 	groups := []flagGroup{
 		{"the [connection flags](#connection-flags)", connection.Flags(), false},
 		{"the [file flags](#file-flags)", both.Flags(), false}, // a flag belongs to the first group that has it

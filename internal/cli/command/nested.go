@@ -23,7 +23,7 @@ func executeNested(ctx context.Context, args []string, input string, out display
 // flagArgs returns the command's own flags as arguments for another command.
 func flagArgs(c *cobra.Command, withoutTargets bool) (args []string) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if !f.Changed || f.Name == "all-targets" || f.Name == "targets" || f.Name == "target" && withoutTargets {
+		if !f.Changed || f.Name == "all-targets" || f.Name == "target" && withoutTargets {
 			return
 		}
 		values := []string{f.Value.String()}

@@ -89,6 +89,7 @@ func newRoot(out *display.Output) *cobra.Command {
 	root.SetFlagErrorFunc(flagError)
 	root.AddCommand(commands(out)...)
 	acceptPluralBootstrap(root)
+	rejectRepeatedSelections(root)
 	root.SetHelpCommand(helpCommand(root, out))
 	root.InitDefaultCompletionCmd()
 	strictCompletion(root)

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/internal/cli/target"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/text/display"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 // defaultServer is a variable so that tests do not query whatever listens at the real address.
@@ -60,9 +60,6 @@ func (s *sidecarFlags) connect(out *display.Output) (*ask.Client, []string, erro
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(s.targets) > 1 { // scripts may rely on a later flag overriding an earlier one
-		fmt.Fprintf(out.Err, "kraftside: note: %s queries one cluster, so it uses only the last target, %s\n", s.command.Name(), &s.targets)
-	}
 	return s.connectTo(s.command.Context(), t, out)
 }
 
@@ -93,6 +90,9 @@ func (s *sidecarFlags) chosen() (*target.Target, error) {
 		name = cmp.Or(name, os.Getenv(config.ClientVariables["target"]))
 	}
 	switch {
+	case len(s.targets) > 1:
+		return nil, cli.Errorf(cli.BadUsage, "%s: specify one --target, because this command queries one cluster (got %s)",
+			s.command.Name(), humanize.And(humanize.Names(s.targets)))
 	case name == "":
 		return &s.given, s.readEnvironment()
 	case server:

@@ -78,10 +78,8 @@ func (s *Server) run(ctx context.Context, c call) (*mcp.CallToolResult, error) {
 	switch {
 	case slices.Contains(s.Targets, c.target):
 		c = c.with("target", c.target)
-	case c.target == "" && (len(s.Targets) < 2 || c.args[0] == "status"):
+	case c.target == "" && (len(s.Targets) < 2 || c.args[0] == "status" || c.spansTargets):
 		c = c.with("target", s.Targets...)
-	case c.target == "" && c.spansTargets:
-		c = c.with("targets", s.Targets...)
 	case s.Targets == nil:
 		return nil, fmt.Errorf("omit the target %.80q, because this server has only one cluster", c.target)
 	default:

@@ -70,13 +70,14 @@ func stopsGroupsWhileUp(s *incident.Symptom) bool {
 }
 
 func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom, all []incident.Observation) notify.Alert {
-	alerting := diagnose.Kind(s.Kind).Alerting().For(diagnose.Severity(s.Severity))
+	kind, severity := diagnose.Kind(s.Kind), diagnose.Severity(s.Severity)
 	a := notify.Alert{
-		Key:         notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: cmp.Or(string(alerting.Kind), s.Kind)},
+		Key:         notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: keyKind(kind, severity)},
+		SentKinds:   map[string]string{s.Severity: s.Kind},
 		CurrentKind: s.Kind, Subject: d.Subject, Brokers: s.Brokers, Severity: s.Severity, Confidence: s.Confidence, Place: s.Place,
 		Answer: s.Current, Explain: "kraftside explain " + d.Subject.Arguments(),
-		URL: o.link("cluster", nil), ManualURL: diagnose.Kind(s.Kind).ManualURL(),
-		Since: timeOf(s.Since), MinDuration: time.Duration(min(alerting.After, s.OpensAfter)) * time.Millisecond,
+		URL: o.link("cluster", nil), ManualURL: kind.ManualURL(),
+		Since: timeOf(s.Since), MinDuration: time.Duration(min(kind.Alerting().For(severity).After, s.OpensAfter)) * time.Millisecond,
 		Pending: time.Duration(s.Pending) * time.Millisecond,
 	}
 	if d.Subject.Kind == subject.Topic {
@@ -133,7 +134,7 @@ func (o *Observation) mayContinueQuorumAlert(a *notify.Alert, key notify.Key) bo
 }
 
 // outageKinds lists the alert kinds that one outage can alternate between, because it hides the metadata while all brokers are down.
-var outageKinds = []string{"brokerDown", string(diagnose.ClusterUnreachable)}
+var outageKinds = []string{brokerDown, string(diagnose.ClusterUnreachable)}
 
 // continueOutage gives a critical alert the key of a firing alert about one of its brokers. An outage is then one alert, although its
 // brokers fail and return at different times.
@@ -173,20 +174,17 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 		case len(a.Brokers) < len(earlier.Brokers) && earlier.Incident != "": // the resolution tells the whole outage
 			a.Subject, a.Incident = earlier.Subject, earlier.Incident
 		case a.Incident != "":
-			o.view.Incidents.SetAlertKind(a.Subject, diagnose.Kind(a.CurrentKind).Problem(), key.Kind)
+			o.view.Incidents.SetAlertKind(a.Subject, diagnose.Kind(a.CurrentKind).Problem(), earlier.KindAt(earlier.Severity))
 		}
 		a.Key, a.Brokers = key, slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Brokers, earlier.Brokers))))
 		return
 	}
 }
 
-// underMinISR is the kind of the critical alert for replicas that running brokers lack. A cluster has only one.
-const underMinISR = "underMinIsr"
-
 // isSameReplicationProblem compares two keys of one kind. The broker at fault may become known only later, or change while the
 // partitions recover. Warnings about two brokers stay apart, because either may last for days.
 func isSameReplicationProblem(a, b notify.Key) bool {
-	return a.Kind == underMinISR || a.Kind == "underReplicated" && (a.Broker == "" || b.Broker == "")
+	return a.Kind == underMinISR || a.Kind == underReplicated && (a.Broker == "" || b.Broker == "")
 }
 
 // reportsCluster is like Rules.ReportsCluster, but queries the peers once per observation.
@@ -198,7 +196,7 @@ func (o *Observation) reportsCluster(ctx context.Context) bool {
 }
 
 // clusterStatus returns the status of a firing alert about the cluster. Its sender keeps it until the sidecar that now reports the
-// cluster has taken it over, which an earlier release never does.
+// cluster has taken it over.
 func (o *Observation) clusterStatus(ctx context.Context, a *notify.Alert) notify.Status {
 	if slices.Contains(o.exchange.senders[o.expectedReporter()], a.Key) && !o.reportsCluster(ctx) {
 		return notify.Transferred

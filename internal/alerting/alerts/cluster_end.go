@@ -32,7 +32,7 @@ func (o *Observation) describeEnd(a *notify.Alert) {
 		summary = "kraftside could not read the cluster metadata or the groups"
 	case a.CurrentKind != "" && !a.Subject.IsGroup():
 		summary = a.Subject.Title() + " " + diagnose.Kind(a.CurrentKind).Was("")
-	default: // a presumed alert is a resolution already, and an alert from an earlier release has no subject
+	default: // a presumed alert is a resolution already, and an alert that an earlier release stored has no subject
 		return
 	}
 	a.Answer, a.Others, a.Explain = nil, "", ""

@@ -239,6 +239,7 @@ func TestReplicationProblemIsOneAlert(t *testing.T) {
 		require.Empty(t, w.active())
 		setISR("[1]")
 		require.Equal(t, []string{"underMinIsr critical 1"}, w.active())
+		require.Equal(t, "leaderUnreachable", w.observe().Active[0].KindAt("critical"))
 		setISR("[1,2,3]")
 		for range 3 {
 			setISR("[1]")

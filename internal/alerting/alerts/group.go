@@ -202,8 +202,9 @@ func (o *Observation) pauseStatus(a *notify.Alert) notify.Status {
 	return notify.Ended
 }
 
-// findingStatus checks an alert's incident with the group's owner. If the group has moved to a sidecar of an earlier release,
-// the previous owner keeps the alert until the new owner must have started its own, so that an incident that ends in between is still resolved.
+// findingStatus checks an alert's incident with the group's owner. If the group has moved to a sidecar that cannot take the alert
+// over, because their brokers share no offsets partition, the previous owner keeps the alert until the new owner must have started its
+// own. An incident that ends in between is then still resolved.
 func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify.Status {
 	d, isOwn, known := o.diagnose(ctx, a.Group)
 	if !known {
@@ -236,7 +237,7 @@ func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify
 		return notify.Continues
 	case open >= 0:
 		return notify.Unknown
-	// No incident decides, because the finding is informational, or the owner runs an older release or has just taken over.
+	// No incident decides, because the finding is informational, or the owner has just taken over.
 	case slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return f.Kind == cmp.Or(a.CurrentKind, a.Kind) }):
 		if o.GroupRules().For(a.Group).Ignore {
 			return notify.Ended

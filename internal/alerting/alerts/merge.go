@@ -26,8 +26,8 @@ const (
 	claimLifetime = time.Minute
 )
 
-// claim describes an alert that can share a notification with the alerts of other groups, on any sidecar. Sidecars of different
-// releases exchange claims as JSON.
+// claim describes an alert that can share a notification with the alerts of other groups, on any sidecar. Sidecars exchange
+// claims as JSON.
 type claim struct {
 	Group, Kind, Severity string
 	// Audience identifies the cluster and the labels. Alerts with other labels may be routed to another team.

@@ -35,8 +35,9 @@ func (o *Observation) inheritedOutage() (outage diagnose.PastOutage, wait int64)
 	return o.outageAcross(started-wait, started), wait
 }
 
-// inheritKey gives a new alert about an inherited outage the key under which the lost state has probably sent it, so that receivers
-// see a repetition. That key depends on whether all brokers were down when the outage became due, which hid the metadata log's files.
+// inheritKey gives a new alert about an inherited outage the key and the kind under which the lost state has probably sent it, so
+// that receivers see a repetition. The key depends on whether all brokers were down when the outage became due, which hid the
+// metadata log's files.
 func (o *Observation) inheritKey(a *notify.Alert) {
 	isOutage := slices.Contains(outageKinds, a.Kind) && a.Severity == string(diagnose.Critical)
 	isNewState := o.now.Sub(o.Started).Milliseconds() <= maxMute
@@ -53,9 +54,12 @@ func (o *Observation) inheritKey(a *notify.Alert) {
 	due := outage.Began + wait
 	switch {
 	case len(o.outageAcross(due, due).Brokers) == o.view.Image.Cluster().NumBrokers():
-		a.Kind, a.Broker = string(diagnose.ClusterUnreachable), ""
+		a.Kind, a.Broker, a.SentKinds = string(diagnose.ClusterUnreachable), "", nil
 	case o.Started.UnixMilli()-outage.Began <= maxMute: // a later loss of all brokers is a further outage
-		a.Kind, a.Broker = "brokerDown", fmt.Sprint(outage.Brokers[0])
+		a.Kind, a.Broker = brokerDown, fmt.Sprint(outage.Brokers[0])
+		if len(outage.Brokers) > 1 {
+			a.SentKinds = map[string]string{a.Severity: "brokersDown"}
+		}
 	}
 }
 
@@ -98,7 +102,7 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 	slices.Sort(brokers)
 	brokers = slices.Compact(brokers)
 	for _, id := range brokers {
-		add("brokerDown", fmt.Sprint(id), fmt.Sprintf("Broker %d is running again", id), []kafka.NodeID{id})
+		add(brokerDown, fmt.Sprint(id), fmt.Sprintf("Broker %d is running again", id), []kafka.NodeID{id})
 	}
 	if len(brokers) == o.view.Image.Cluster().NumBrokers() {
 		add(string(diagnose.ClusterUnreachable), "", "The brokers are running again", brokers)

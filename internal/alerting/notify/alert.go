@@ -31,7 +31,8 @@ const (
 	test  Class = "KraftsideTest"
 )
 
-// Key identifies an alert. Every sidecar derives the same key for the same problem.
+// Key identifies an alert. Every sidecar derives the same key for the same problem. Kind is the first finding's kind for a group,
+// and for a Cluster alert a name that all findings about one problem share.
 type Key struct {
 	Class   Class  `json:"class"`
 	Cluster string `json:"cluster"`
@@ -46,10 +47,13 @@ type Alert struct {
 	Key
 	// Episode is the ID of the first rebalance of a Pause.
 	Episode string `json:"episode,omitempty"`
-	// Incident is the ID of the incident that the alert follows, if it has one. Its Kind is then the kind with which it was
-	// first sent, and CurrentKind is the kind of the finding that the text describes.
-	Incident    string `json:"incident,omitempty"`
+	// Incident is the ID of the incident that the alert follows, if it has one.
+	Incident string `json:"incident,omitempty"`
+	// CurrentKind is the kind of the finding that the text describes.
 	CurrentKind string `json:"currentKind,omitempty"`
+	// SentKinds holds, by severity, the kind that receivers see if that is not Key.Kind. An entry is fixed once the alert fires at
+	// its severity, because Alertmanager would take another kind label for a new alert. The map is shared and must not be modified.
+	SentKinds map[string]string `json:"sentKinds,omitempty"`
 	// Subject is what the incident of a Cluster alert is about, and Brokers lists the brokers whose outages the alert has stood for.
 	Subject subject.ID     `json:"subject,omitzero"`
 	Brokers []kafka.NodeID `json:"brokers,omitempty"`
@@ -91,6 +95,9 @@ type Alert struct {
 	Unchecked int `json:"unchecked,omitempty"`
 }
 
+// KindAt returns the kind that receivers see for the alert at a severity.
+func (a *Alert) KindAt(severity string) string { return cmp.Or(a.SentKinds[severity], a.Kind) }
+
 // id returns the ID of the alert's messages.
 func (a *Alert) id() string {
 	fields := []string{a.Cluster, a.Kind, a.Group, a.Broker, a.Episode}
@@ -131,8 +138,10 @@ type message struct {
 
 // supersedes reports whether m sets the state of every Alertmanager alert that old does.
 func (m *message) supersedes(old *message) bool {
-	return old.Key == m.Key &&
-		!slices.ContainsFunc(old.Severities, func(s string) bool { return !slices.Contains(m.Severities, s) })
+	isOmitted := func(severity string) bool {
+		return !slices.Contains(m.Severities, severity) || m.KindAt(severity) != old.KindAt(severity)
+	}
+	return old.Key == m.Key && !slices.ContainsFunc(old.Severities, isOmitted)
 }
 
 // mention matches the words with which chat services notify a whole channel.

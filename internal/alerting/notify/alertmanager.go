@@ -36,7 +36,7 @@ func alertmanagerBody(batch []*message, expiry time.Time) []postableAlert {
 			labels := make(map[string]string)
 			maps.Copy(labels, m.Labels)
 			maps.Copy(labels, map[string]string{
-				"alertname": string(m.Class), "cluster": m.Cluster, "kind": m.Kind, "severity": severity,
+				"alertname": string(m.Class), "cluster": m.Cluster, "kind": m.KindAt(severity), "severity": severity,
 				"group": m.Group, "broker": m.Broker,
 			})
 			if m.Topic != "" { // a group may have a label with this name

@@ -10,7 +10,7 @@ import (
 // This file lets an alert move to another sidecar. The sidecars that may send it next keep copies of
 // what has been sent, so the alert fires and resolves once even if its sender is gone.
 
-// Record says what has been sent about an alert. Sidecars of different releases exchange records as JSON.
+// Record says what has been sent about an alert. Sidecars exchange records as JSON.
 type Record struct {
 	firingAlert
 	// ResolvedAt is zero while the alert fires. Once it is set, the record has nothing else but its key.
@@ -27,7 +27,7 @@ const rememberResolvedFor = 24 * time.Hour
 // IsFiring reports whether the alert has not been resolved.
 func (r *Record) IsFiring() bool { return r.ResolvedAt.IsZero() }
 
-// changedAt orders the records of one key. The state of an earlier release does not say when an alert fired.
+// changedAt orders the records of one key. A state that an earlier release stored may not say when an alert fired.
 func (r *Record) changedAt() time.Time { return cmp.Or(r.ResolvedAt, r.FiredAt, r.Since) }
 
 func (r *Record) hasExpired(now time.Time) bool {
@@ -94,7 +94,7 @@ func (n *Notifier) learn(records []Record, now time.Time) (changed bool) {
 			delete(n.firing, r.Key)
 		case r.IsFiring() && rank(r.Announced) > rank(own.Announced):
 			if own.Announced = r.Announced; rank(r.severity()) > rank(own.severity()) {
-				own.Severities = slices.Clone(r.Severities)
+				own.escalate(r.severity(), r.KindAt(r.severity()))
 			}
 		}
 	}
@@ -131,7 +131,7 @@ func (n *Notifier) TakeOver(isOwn func(Key) bool) (firing []Key) {
 			i := r.firingAlert
 			i.Severities, i.confirmed, i.endedAt, i.posted = slices.Clone(i.Severities), r.ConfirmedAt, time.Time{}, time.Time{}
 			n.firing[key], changed = &i, true
-			n.o.Log.Info("alert is taken over", "id", i.id(), "kind", i.Kind)
+			n.o.Log.Info("alert is taken over", "id", i.id(), "kind", i.KindAt(i.severity()))
 		default:
 			firing = append(firing, key)
 		}

@@ -268,19 +268,28 @@ func (n *Notifier) start(a Alert, c *candidate, now time.Time) bool {
 		return false
 	}
 	n.firing[a.Key] = &firingAlert{Alert: a, Severities: []string{a.Severity}, FiredAt: now}
-	n.o.Log.Info("alert is firing", "id", a.id(), "kind", a.Kind, "summary", a.Summary)
+	n.o.Log.Info("alert is firing", "id", a.id(), "kind", a.KindAt(a.Severity), "summary", a.Summary)
 	return true
 }
 
 // observe updates the description of a firing alert, and reports whether its severity has risen.
 func (i *firingAlert) observe(a Alert) (escalated bool) {
-	a.Since, a.Episode, a.Labels = i.Since, i.Episode, i.Labels // labels are part of an alert's identity in Alertmanager
+	kind := a.KindAt(a.Severity)
+	a.Since, a.Episode = i.Since, i.Episode
+	a.Labels, a.SentKinds = i.Labels, i.SentKinds // they are part of an alert's identity in Alertmanager
 	a.Others = cmp.Or(a.Others, i.Others)
 	i.Alert = a
 	if escalated = rank(a.Severity) > rank(i.severity()); escalated {
-		i.Severities, i.posted = append(i.Severities, a.Severity), time.Time{}
+		i.escalate(a.Severity, kind)
 	}
 	return escalated
+}
+
+// escalate makes the alert fire at a higher severity too, with the given kind.
+func (i *firingAlert) escalate(severity, kind string) {
+	kinds := map[string]string{severity: kind}
+	maps.Copy(kinds, i.SentKinds)
+	i.Severities, i.SentKinds, i.posted = append(i.Severities, severity), kinds, time.Time{}
 }
 
 // advance re-posts or resolves a firing alert, and reports whether it is still firing.
@@ -319,7 +328,7 @@ func (n *Notifier) resolve(i *firingAlert, now time.Time) {
 	if i.Announced != "" && i.Class != Pause {
 		n.enqueue(webhook, m)
 	}
-	n.o.Log.Info("alert is resolved", "id", i.id(), "kind", i.Kind)
+	n.o.Log.Info("alert is resolved", "id", i.id(), "kind", i.KindAt(i.severity()))
 }
 
 // announce queues the new and escalated alerts for the webhook, as far as the rate limit allows. It reports whether it

@@ -45,9 +45,9 @@ func (m *message) highestSeverity() string { return m.Severities[len(m.Severitie
 
 func jsonBody(m *message) webhookMessage {
 	body := webhookMessage{
-		Version: 1, ID: m.id(), Status: "firing", Cluster: m.Cluster, Group: m.Group, Broker: m.Broker, Topic: m.Topic, Kind: m.Kind,
-		Severity: m.highestSeverity(), Confidence: m.Confidence, Summary: m.Summary, Evidence: m.Evidence,
-		Remedy: m.fullRemedy(), Place: m.Place, URL: m.URL, ManualURL: m.ManualURL,
+		Version: 1, ID: m.id(), Status: "firing", Cluster: m.Cluster, Group: m.Group, Broker: m.Broker, Topic: m.Topic,
+		Kind: m.KindAt(m.highestSeverity()), Severity: m.highestSeverity(), Confidence: m.Confidence, Summary: m.Summary,
+		Evidence: m.Evidence, Remedy: m.fullRemedy(), Place: m.Place, URL: m.URL, ManualURL: m.ManualURL,
 		StartsAt: m.Since.UTC().Truncate(time.Second), Suppressed: m.Suppressed,
 		Incident: m.Incident, CurrentKind: m.CurrentKind, Outcome: m.Outcome, Labels: m.Labels,
 	}

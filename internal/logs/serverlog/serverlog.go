@@ -63,7 +63,7 @@ func (f *File) Note() string {
 	switch c := f.counts; {
 	case c.Total() == 0:
 		return f.name + " has no lines of a group coordinator or an authorizer; pass server.log, kafka-authorizer.log or the broker's output, " +
-			"as text or gzipped"
+			"as UTF-8 text with LF or CRLF line endings, which may be gzipped"
 	case !c.MostlyRecognized():
 		return fmt.Sprintf("%d of %s of the group coordinator in %s have an unknown layout or wording, and were skipped",
 			c.Unrecognized, humanize.Count(int(c.Total()), "line"), f.name)

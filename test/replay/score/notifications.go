@@ -142,6 +142,10 @@ func (j *judge) checkAlert(messages []notification) {
 		if i > 0 && messages[i-1].isFiring() && j.wasWiped(messages[i-1].at, n.at) {
 			severities = nil
 		}
+		// The escalation of an alert about a broker or the cluster is a new page, with the kind of its own finding.
+		if n.Group == "" && n.isFiring() && n.Severity == "critical" && first.Severity == "warning" {
+			first.Kind, first.Severity = n.Kind, n.Severity
+		}
 		if n.ID != first.ID || n.Kind != first.Kind {
 			j.fail(changedIdentity, "%s %s after %v, but first %s %s", n.Kind, n.ID, after, first.Kind, first.ID)
 		}

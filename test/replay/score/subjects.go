@@ -36,7 +36,7 @@ func (n notification) subject() Subject {
 	switch {
 	case n.Group != "":
 		return groupSubject(n.Group)
-	case n.CurrentKind == "brokersDown": // it is labeled with its first broker, like the alerts of earlier releases
+	case n.CurrentKind == "brokersDown": // it is labeled with its first broker
 		return WholeCluster
 	case n.Broker != "":
 		return Subject{brokerKind, n.Broker}

@@ -3,7 +3,11 @@
 package notifications
 
 import (
+	"cmp"
 	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,14 +19,14 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// groupsOnlyRelease is release 0.5.0, the last one in which a broker outage is not a finding.
-const groupsOnlyRelease = "26f20cfb"
+// previousRelease is release 0.6.0, which sends no protocol version.
+const previousRelease = "3850fba7"
 
-// TestMixedReleases runs several independent sets of sidecars on one cluster, each with its own webhook. Broker 3 fails, and
-// then broker 1, whose sidecar normally sends the cluster alerts. Every set must page and resolve once per outage, and must
-// send nothing about the groups that wait for the broker.
+// TestMixedReleases runs several independent sets of sidecars on one cluster, each with its own webhook. Broker 3 crashes, and
+// then broker 1, whose sidecar normally sends the cluster alerts. Every set must page and resolve each outage under one ID,
+// possibly once per release. No set may page for anything else, such as a missing sidecar or the groups that wait for the broker.
 func TestMixedReleases(t *testing.T) {
-	earlier, current := kraftsidebin.Release(t, groupsOnlyRelease), kraftsidebin.Path(t)
+	earlier, current := kraftsidebin.Release(t, previousRelease), kraftsidebin.Path(t)
 	s := newScenario(t)
 	s.startCluster()
 	for _, topic := range []string{singleReplicaTopic, busyTopic} {
@@ -36,11 +40,18 @@ func TestMixedReleases(t *testing.T) {
 	sets := []*scenario{
 		s.withSidecars("earlier-first", earlier, current, current), s.withSidecars("current-first", current, earlier, earlier), upgraded,
 	}
+	assert.Contains(t, status(t, current, sets[0].sidecars[2]), "broker 1 at 127.0.0.1: its sidecar runs an older, incompatible release")
+	assert.Contains(t, status(t, current, sets[0].sidecars[1]), "the instance runs an older, incompatible release")
+	assert.Contains(t, status(t, earlier, sets[0].sidecars[1]), "this sidecar runs an incompatible release")
+	time.Sleep(2 * notifyFor)
+	for _, set := range sets {
+		require.Empty(t, set.webhook.all(), "%s received a message about a healthy cluster", set.webhook.name)
+	}
 
-	want := make(map[string]int)
+	var outages []alert
 	for _, id := range []int32{3, 1} {
 		outage := alert{kind: "brokerDown", broker: fmt.Sprint(id)}
-		want[firing+" "+outage.String()], want[resolved+" "+outage.String()] = 1, 1
+		outages = append(outages, outage)
 		logf(t, "killing broker %d", id)
 		require.NoError(t, s.KillBroker(id))
 		deadline := time.Now().Add(90 * time.Second)
@@ -65,10 +76,34 @@ func TestMixedReleases(t *testing.T) {
 		time.Sleep(notifyFor) // a second sender's resolution may be later
 	}
 	for _, set := range sets {
-		counts, repeats := set.webhook.count()
-		assert.Equal(t, want, counts, set.webhook.name)
-		assert.Zero(t, repeats, "%s received a message again", set.webhook.name)
+		set.checkOnlyOutages(outages)
 		set.checkLogs()
+	}
+}
+
+// status returns the output of a binary's status command for a sidecar, with single spaces.
+func status(t *testing.T, binary string, of *sidecar) string {
+	out, err := exec.Command(binary, "status", "--server", of.url).CombinedOutput()
+	assert.Error(t, err, "the status must not claim to be complete")
+	logf(t, "status of %s:\n%s", of.url, out)
+	return strings.Join(strings.Fields(string(out)), " ")
+}
+
+// checkOnlyOutages checks that each outage has one ID and has ended as resolved, and that nothing else has paged.
+func (s *scenario) checkOnlyOutages(outages []alert) {
+	last := make(map[alert]message)
+	for _, m := range s.webhook.all() {
+		// The sidecar of the crashed broker loses its metadata log, and reports that if no peer has its release.
+		isBlindness := m.kind == "metadataUnavailable" && m.severity == "warning"
+		assert.True(s.t, isBlindness || slices.Contains(outages, m.alert), "%s received %s", s.webhook.name, m.alert)
+		assert.Equal(s.t, cmp.Or(last[m.alert].id, m.id), m.id, "%s: %s", s.webhook.name, m.alert)
+		last[m.alert] = m
+	}
+	for a, m := range last {
+		assert.Equal(s.t, resolved, m.status, "%s: %s", s.webhook.name, a)
+	}
+	for _, a := range outages {
+		assert.LessOrEqual(s.t, len(s.webhook.find(a, firing)), 2, "%s: %s", s.webhook.name, a)
 	}
 }
 
@@ -85,10 +120,13 @@ func (s *scenario) upgrade(binary string) {
 	before := make(map[int32][]string)
 	await.Until(s.t, "the sidecars list an incident of each waiting group", func() error {
 		time.Sleep(time.Second) // limits the load on the sidecars
+		total := 0
 		for id, c := range s.sidecars {
-			if before[id] = c.incidents(s.t); len(before[id]) < 3 {
-				return fmt.Errorf("sidecar %d lists %v", id, before[id])
-			}
+			before[id] = c.incidents(s.t)
+			total += len(before[id])
+		}
+		if total < 3 {
+			return fmt.Errorf("the sidecars list %v", before)
 		}
 		return nil
 	})
@@ -113,9 +151,9 @@ func (s *scenario) upgrade(binary string) {
 	}
 }
 
-// incidents returns the group and the ID of each incident that a sidecar lists for a client of release 0.5.0.
+// incidents returns the group and the ID of each incident of a group that a sidecar has recorded itself.
 func (c *sidecar) incidents(t *testing.T) (all []string) {
-	list, err := query[api.IncidentList](c, "/v1/incidents")
+	list, err := query[api.IncidentList](c, "/v1/incidents?local=true")
 	require.NoError(t, err)
 	for _, i := range list.Incidents {
 		assert.NotEmpty(t, i.Group, "incident %s", i.ID)

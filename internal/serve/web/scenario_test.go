@@ -221,7 +221,7 @@ func showMissing(tb testing.TB, r *http.Response) (text string) {
 //
 // A command applies to the sidecar given by node=N, or by default to the first one.
 func TestScenarios(t *testing.T) {
-	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+	datadriven.Walk(t, "testdata/scenarios", func(t *testing.T, path string) {
 		s := newScenario(t)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			s.tb = t

@@ -25,12 +25,14 @@ func (c *sidecar) runRelease060() {
 
 func TestPeerOfAnotherVersionIsMissing(t *testing.T) {
 	s := labeledSidecars(t)
+	findings := func() []api.Finding { return decode[api.Status](t, s.sidecars[1].get("/v1/status")).Findings }
+	before := findings()
 	s.sidecars[2].runRelease060()
 	const why = "2: its sidecar runs an older, incompatible release of kraftside; upgrade all sidecars to the same release\n"
 	for _, path := range []string{"/v1/status", "/v1/groups", "/v1/incidents", "/v1/rebalances"} {
 		require.Equal(t, why, showMissing(t, s.sidecars[1].get(path)), path)
 	}
-	require.Empty(t, decode[api.Status](t, s.sidecars[1].get("/v1/status")).Findings, "its broker is not down")
+	require.Equal(t, before, findings(), "a missing sidecar says nothing about its broker")
 
 	// Groups g27 and g28 are on different sidecars. The other sidecar's group must not be reported as absent.
 	statuses := []int{s.sidecars[1].get("/v1/groups/g27").StatusCode, s.sidecars[1].get("/v1/groups/g28").StatusCode}

@@ -15,32 +15,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/harness/ruletest"
 )
-
-// destructiveInstruction matches an instruction that deletes, skips or replays data. Its verb starts a clause, which excludes
-// statements such as "Kafka will delete" and warnings such as "Do not delete".
-var destructiveInstruction = regexp.MustCompile(`(?i)(^|[.,:;] |\b(and|or|then|also|just|first|can|should) )(` + strings.Join([]string{
-	`(shorten|lower|reduce|decrease) (\S+ ){0,3}?(log\.)?retention`,
-	`(delete|remove|purge|wipe|erase|discard|drop|truncate|format|reformat|re-?create) (\S+ ){0,3}?` +
-		`(topics?|partitions?|group|offsets?|records?|messages?|director(y|ies)|segments?|disks?|volumes?|state|logs?|data)\b([^'\w]|$)`,
-	`(delete|purge|wipe|erase|discard|abort|unregister|skip|reset|rewind) (it|them)\b`,
-	`(reset|rewind|shift|abort|skip) (the|its|their|that|those|a|to|past|over|X)\b`,
-	`(move|advance) (the|its) (\S+ )?offsets?`,
-	`restore the (earlier|previous) offsets`,
-	`unregister( |$)`,
-	`replace (the|its) (disk|volume)`,
-	`(run|force|trigger|enable|allow) (an |the )?unclean`,
-	`(restart|start) [^.]* with auto\.offset\.reset`,
-}, "|") + `)`)
-
-// destructiveTool matches the invocations of Kafka's tools that delete, skip or replay data.
-var destructiveTool = regexp.MustCompile(`--reset-offsets|--delete(-offsets)?([^-\w]|$)|--election-type unclean|kafka-delete-records|` +
-	`application-reset|kafka-storage\.sh format|kafka-cluster\.sh unregister|kafka-transactions\.sh (abort|forceTerminate)|` +
-	`unclean\.leader\.election\.enable=true|rm -r`)
-
-func isDestructive(sentence string) bool {
-	return destructiveInstruction.MatchString(sentence) || destructiveTool.MatchString(sentence)
-}
 
 func TestDestructiveSentencesAreRecognized(t *testing.T) {
 	for sentence, want := range map[string]bool{
@@ -61,7 +38,7 @@ func TestDestructiveSentencesAreRecognized(t *testing.T) {
 		"Remove the throttle.":                                       false,
 		"A shorter retention would delete messages that X requires.": false,
 	} {
-		assert.Equal(t, want, isDestructive(sentence), sentence)
+		assert.Equal(t, want, ruletest.IsDestructive(sentence), sentence)
 	}
 }
 
@@ -78,7 +55,7 @@ func isAboutPlans(path string) bool {
 	return regexp.MustCompile(`whatif|safety|/plan[_.]`).MatchString(filepath.ToSlash(path))
 }
 
-// TestDestructiveAdviceIsGated checks that destructive advice passes through offer. Text that is the same for every cluster cannot, so
+// TestDestructiveAdviceIsGated checks that destructive advice passes through engine.Offer. Text that is the same for every cluster cannot, so
 // it must state its precondition with "only if".
 func TestDestructiveAdviceIsGated(t *testing.T) {
 	files := token.NewFileSet()
@@ -118,14 +95,14 @@ func destructiveConstructors(t *testing.T, files *token.FileSet, path string) (n
 				words = append(words, textOf(literal))
 			}
 		}
-		if isDestructive(strings.Join(words, " ")) {
+		if ruletest.IsDestructive(strings.Join(words, " ")) {
 			names = append(names, function.Name.Name)
 		}
 	}
 	return names
 }
 
-// adviceVisitor reports the destructive sentences and commands that bypass offer.
+// adviceVisitor reports the destructive sentences and commands that bypass engine.Offer.
 type adviceVisitor struct {
 	t            *testing.T
 	files        *token.FileSet
@@ -137,22 +114,22 @@ type adviceVisitor struct {
 func (v adviceVisitor) Visit(node ast.Node) ast.Visitor {
 	switch node := node.(type) {
 	case *ast.CompositeLit:
-		if name, isName := node.Type.(*ast.Ident); isName && name.Name == "manual" {
+		if name, isName := node.Type.(*ast.SelectorExpr); isName && name.Sel.Name == "Manual" {
 			v.isStatic = true
 		}
 	case *ast.CallExpr:
-		if name, isName := node.Fun.(*ast.Ident); isName && name.Name == "offer" {
+		if name, isName := node.Fun.(*ast.SelectorExpr); isName && name.Sel.Name == "Offer" {
 			for _, precondition := range node.Args[1:] {
 				ast.Walk(v, precondition)
 			}
 			return nil
 		}
-		assert.False(v.t, v.buildsDestructiveCommand(node), "%s: pass this command to offer", v.files.Position(node.Pos()))
+		assert.False(v.t, v.buildsDestructiveCommand(node), "%s: pass this command to engine.Offer", v.files.Position(node.Pos()))
 	case *ast.BasicLit, *ast.BinaryExpr:
 		text := textOf(node.(ast.Expr))
 		for _, sentence := range strings.SplitAfter(text, ". ") {
 			isConditional := v.isStatic && strings.Contains(strings.ToLower(sentence), "only if")
-			assert.False(v.t, isDestructive(sentence) && !isConditional, "%s: pass this to offer: %s", v.files.Position(node.Pos()), sentence)
+			assert.False(v.t, ruletest.IsDestructive(sentence) && !isConditional, "%s: pass this to engine.Offer: %s", v.files.Position(node.Pos()), sentence)
 		}
 		if sum, isSum := node.(*ast.BinaryExpr); isSum && sum.Op == token.ADD {
 			v.walkOperands(sum)
@@ -212,7 +189,7 @@ func TestRunbooksStatePreconditions(t *testing.T) {
 		text := strings.NewReplacer("\n\n    ", " ", "\n* ", "\n\n", "**", "", "`", "").Replace(string(content))
 		for paragraph := range strings.SplitSeq(text, "\n\n") {
 			paragraph = strings.Join(strings.Fields(paragraph), " ")
-			assert.False(t, isDestructive(paragraph) && !strings.Contains(strings.ToLower(paragraph), "only if"), "%s: %s", path, paragraph)
+			assert.False(t, ruletest.IsDestructive(paragraph) && !strings.Contains(strings.ToLower(paragraph), "only if"), "%s: %s", path, paragraph)
 		}
 	}
 }

@@ -1,20 +1,21 @@
-// Package rules is the catalog of findings, and the driver that checks a group against it.
+// Package diagnose finds what is wrong with the groups, brokers and topics of one view, and why. A message is processed once and on time
+// only if a chain of conditions holds, and each finding reports a condition that fails. A condition that cannot be checked is reported as
+// such, and never counts as holding. docs/findings.md describes the findings.
 //
-//	rule.go          what a rule declares
-//	rule_*.go        one kind each: its declaration, manual section, check and wording
-//	facts_*.go       what several rules derive from the inputs
-//	checker.go       gathers the inputs
-//	inputs.go        which inputs are available, and what goes unchecked without them
-//	driver.go        the order of the checks, suppression, and the confidence of polled data
-//	inquiry.go       the scope and the onset of a finding whose cause is sought
-//	fact.go          questions, and their three-valued answers
-//	evidence_*.go    the questions
-//	hypothesis.go    what a candidate cause declares, and the verdict on it
-//	hypotheses_*.go  the candidate causes
-//	place.go         where the fault lies
-//	conclusion.go    the sentences about causes
+// This package combines the subjects. The rules are in a package for each, which cannot import the others:
 //
-// A rule never looks at the findings of another rule. It declares which rules it explains or replaces, and the driver
-// does the rest. The package keeps no state, reads no clock and does no I/O. Times are Unix milliseconds, and durations
-// are milliseconds.
+//	group    consumer, share and streams groups
+//	cluster  brokers, controllers and the cluster as a whole
+//	topic    topics and their traffic
+//	engine   what a rule and a finding are, the facts that all subjects share, and how findings explain each other
+//	infer    questions, hypotheses and verdicts, with which an inquiry finds the cause of a finding
+//
+// In each, rule_*.go declares one kind of finding with its manual section, check and wording. facts_*.go has what several rules derive,
+// hypotheses_*.go the candidate causes, and evidence_*.go the questions that decide them.
+//
+// A finding is reported under one subject, but can concern others: its groups, its brokers, the topics within its reach, and whatever it
+// involves. A subject without a problem of its own lists these findings as Report.Related, so that its answer does not reassure. Related
+// findings never open an incident or an alert.
+//
+// No package here keeps state of its own, reads a clock or does I/O. Times are Unix milliseconds, and durations are milliseconds.
 package diagnose

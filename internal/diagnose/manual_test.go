@@ -11,20 +11,26 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/diagnose/cluster"
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/test/harness/ruletest"
 )
 
-var stages = []stage{Availability, Ownership, Stability, Progress, Continuity, Infrastructure}
+var stages = []engine.Stage{engine.Availability, engine.Ownership, engine.Stability, engine.Progress, engine.Continuity, infrastructureStage}
 
 // TestManual checks the part of docs/findings.md that is generated from the rules.
 func TestManual(t *testing.T) {
-	ranked := slices.SortedFunc(slices.Values(schedule()), byRank)
+	ranked := allRules()
 	var index, sections strings.Builder
 	index.WriteString("\n")
 	for _, s := range stages {
-		var kinds []Kind
+		var kinds []engine.Kind
 		fmt.Fprintf(&sections, "\n## %s\n", s)
 		for _, r := range ranked {
-			if r.Stage == s {
+			if stageOf(r) == s {
 				kinds = append(kinds, r.Kind)
 				sections.WriteString(sectionOf(r))
 			}
@@ -39,7 +45,7 @@ func TestCauseManual(t *testing.T) {
 	page, err := os.ReadFile("../../docs/root-causes.md")
 	require.NoError(t, err)
 	isCause := make(map[string]bool)
-	for _, h := range catalog {
+	for _, h := range slices.Concat(cluster.Hypotheses(), group.Hypotheses()) {
 		require.NotEqual(t, h.Logs == "", h.Check == "", "%s needs one way to check it", h.Name)
 		row := fmt.Sprintf("| `%s` | %s | ", h.Name, cmp.Or(h.Place, "any"))
 		assert.True(t, strings.Contains(string(page), row), "the manual lacks this row: %s", row)
@@ -51,7 +57,7 @@ func TestCauseManual(t *testing.T) {
 	names := regexp.MustCompile("`(\\w+)`(, `| \\|\n)").FindAllStringSubmatch(after, -1)
 	require.NotEmpty(t, names)
 	for _, name := range names {
-		require.True(t, isCause[name[1]] || defined[Kind(name[1])] != nil, "%s is neither a cause nor a kind", name[1])
+		require.True(t, isCause[name[1]] || Kind(name[1]).Rule().Kind != "", "%s is neither a cause nor a kind", name[1])
 	}
 }
 
@@ -64,20 +70,20 @@ func requireGenerated(t *testing.T, path, source, text string) string {
 	before, rest, _ := strings.Cut(string(page), begin)
 	_, after, found := strings.Cut(rest, end)
 	require.True(t, found, "the manual lacks the markers of the generated text")
-	requireFile(t, path, before+begin+text+"\n"+end+after)
+	ruletest.RequireFile(t, path, before+begin+text+"\n"+end+after)
 	return after
 }
 
-func sectionOf(r *rule) string {
+func sectionOf(r *engine.Rule) string {
 	m := r.Manual
-	if r.Needs&(Lag|Backlog) != 0 {
+	if r.Needs&(engine.Lag|engine.Backlog|engine.MemberBacklog) != 0 {
 		m.Evidence = "*Lag.* " + m.Evidence
 	}
 	text := fmt.Sprintf("\n### %s\n\n%s\n", r.Kind, wrap(m.Meaning))
 	for _, item := range [][2]string{
 		{"Evidence", m.Evidence}, {"To confirm", m.Confirm}, {"Fix", m.Fix},
 		{"False alarms", m.FalseAlarms}, {"Limits", m.Limits},
-		{"Reported instead of", links(slices.Concat(r.Explains, r.Replaces))},
+		{"Reported instead of", links(r.Supersedes)},
 	} {
 		if item[1] != "" {
 			text += wrap("* **" + item[0] + ":** " + item[1])
@@ -105,4 +111,14 @@ func wrap(text string) (wrapped string) {
 		line += " " + word
 	}
 	return wrapped + line + "\n"
+}
+
+// infrastructureStage is the chapter of the rules about other subjects than groups.
+const infrastructureStage engine.Stage = "Brokers and topics"
+
+func stageOf(r *engine.Rule) engine.Stage {
+	if r.Kind.About() != subject.Group {
+		return infrastructureStage
+	}
+	return r.Manual.Stage
 }

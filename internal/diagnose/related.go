@@ -1,10 +1,9 @@
 package diagnose
 
 import (
-	"slices"
-
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/kafka"
+	"slices"
 )
 
 // This file finds the problems that are reported under one subject, but also concern others. No rule about those others may fire, so
@@ -22,9 +21,8 @@ func (c *Checker) withRelated(id subject.ID, r Report) Report {
 // related returns the findings about brokers, topics and the cluster that also concern another subject, most severe first. An
 // informational finding concerns only the subjects that it names.
 func (c *Checker) related(id subject.ID) (all []Finding) {
-	c.addVictims()
-	for _, f := range c.diagnoseCluster().causes {
-		if f.Subject != id && (slices.Contains(f.involves, id) || isProblem(*f) && c.affects(f, id)) {
+	for _, f := range c.Causes() {
+		if f.Subject != id && (slices.Contains(f.Involves, id) || engine.IsProblem(*f) && c.affects(f, id)) {
 			all = append(all, *f)
 		}
 	}
@@ -45,32 +43,14 @@ func (c *Checker) affects(f *Finding, id subject.ID) bool {
 }
 
 func (c *Checker) reachesTopic(f *Finding, name string) bool {
-	topic, exists := c.view.Image.Topics().ByName(name)
-	if !exists || f.reach.partition == nil {
+	topic, exists := c.shared.View.Image.Topics().ByName(name)
+	if !exists || f.Reach.Partition == nil {
 		return false
 	}
 	for _, p := range topic.Partitions() {
-		if f.reach.partition(name, p) {
+		if f.Reach.Partition(name, p) {
 			return true
 		}
 	}
 	return false
-}
-
-// namesBroker reports whether the finding says which brokers have the problem.
-func (f *Finding) namesBroker() bool {
-	return f.Brokers != nil || slices.ContainsFunc(f.involves, func(id subject.ID) bool { return id.Kind == subject.Broker })
-}
-
-func (f *Finding) involveBrokers(ids []kafka.NodeID) {
-	for _, id := range ids {
-		f.involves = append(f.involves, subject.OfBroker(id))
-	}
-}
-
-// involveTopic may be called for each of a topic's partitions in turn.
-func (f *Finding) involveTopic(name string) {
-	if id, n := subject.OfTopic(name), len(f.involves); n == 0 || f.involves[n-1] != id {
-		f.involves = append(f.involves, id)
-	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/cluster"
 	"github.com/kraftside/kraftside/internal/diagnose/ownproblem"
 	"github.com/kraftside/kraftside/internal/facts/authority"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -89,7 +90,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 		a.Answer = slices.Clone(a.Answer)
 		a.Answer.Add(shortanswer.Why, shortanswer.BestGuess, "The "+wording.PartitionCountsPartial(o.view.Metadata.TopicsHidden)+".")
 	}
-	if len(s.Brokers) > 0 && s.Kind != string(diagnose.ClusterUnreachable) {
+	if len(s.Brokers) > 0 && s.Kind != string(cluster.ClusterUnreachable) {
 		a.Broker = fmt.Sprint(s.Brokers[0])
 	}
 	// Only the first notification tells the receiver about the brokers. continueOutage keeps them from then on.
@@ -130,11 +131,11 @@ func (o *Observation) mayContinueQuorumAlert(a *notify.Alert, key notify.Key) bo
 		return false
 	}
 	hasLostAllBrokers := o.Sender.FiringAlert(key).CurrentKind != quorumLost
-	return a.Kind == string(diagnose.ClusterUnreachable) || hasLostAllBrokers
+	return a.Kind == string(cluster.ClusterUnreachable) || hasLostAllBrokers
 }
 
 // outageKinds lists the alert kinds that one outage can alternate between, because it hides the metadata while all brokers are down.
-var outageKinds = []string{brokerDown, string(diagnose.ClusterUnreachable)}
+var outageKinds = []string{brokerDown, string(cluster.ClusterUnreachable)}
 
 // continueOutage gives a critical alert the key of a firing alert about one of its brokers. An outage is then one alert, although its
 // brokers fail and return at different times.
@@ -164,7 +165,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 		isSameOutage := sharesBroker && a.Severity == string(diagnose.Critical) || isSameReplicationProblem(key, a.Key)
 		// Without a quorum, no broker takes over from another, so each one that fails is a further outage.
 		// So is the loss of the whole cluster long after a part of it, whose alert may have been acknowledged.
-		isLaterBlackout := a.Kind == string(diagnose.ClusterUnreachable) && a.Since.Sub(earlier.Since).Milliseconds() > maxMute
+		isLaterBlackout := a.Kind == string(cluster.ClusterUnreachable) && a.Since.Sub(earlier.Since).Milliseconds() > maxMute
 		isFurtherFailure := isQuorumLost && key.Kind != quorumLost
 		hasSpread := (isFurtherFailure || isLaterBlackout) && len(a.Brokers) > len(earlier.Brokers)
 		if key != a.Key && (!isSameOutage || hasSpread) {

@@ -13,6 +13,8 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/incident"
@@ -39,7 +41,7 @@ const (
 // groupAlerts returns the alerts for a group that this instance owns: at most one per incident or other problem, or else one for its
 // pauses.
 func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (all []notify.Alert) {
-	hasProblem := slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return diagnose.Kind(s.Kind).Overlaps() == diagnose.Cluster })
+	hasProblem := slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return diagnose.Kind(s.Kind).Overlaps() == engine.Cluster })
 	for i := range d.Symptoms { // most severe first
 		s := &d.Symptoms[i]
 		open, problem := s.Incident, s.Problem
@@ -117,7 +119,7 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 		a.Incident, a.Kind = open.ID, cmp.Or(firingKind, open.AlertKind, s.Kind)
 		a.URL = o.link("incident", url.Values{"group": {d.Group}, "id": {open.ID}, "at": {strconv.FormatInt(open.Start, 10)}})
 	}
-	if diagnose.PodsMayExplain(diagnose.Kind(s.Kind), s.Cause, rootcause.Place(s.Place)) && o.mayRunInPods(d.Group, a.Labels) {
+	if group.PodsMayExplain(diagnose.Kind(s.Kind), s.Cause, rootcause.Place(s.Place)) && o.mayRunInPods(d.Group, a.Labels) {
 		a.Explain += " --pods"
 		a.ExplainsMore = true
 	}
@@ -299,7 +301,7 @@ func (o *Observation) isConfirmed(i *api.Incident, isOwn bool) bool {
 }
 
 func hasClusterProblem(d *api.Diagnosis) bool {
-	return slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return diagnose.Kind(f.Kind).Overlaps() == diagnose.Cluster })
+	return slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return diagnose.Kind(f.Kind).Overlaps() == engine.Cluster })
 }
 
 // ownerSends reports whether the group's owner has the same alert as a in its Active list, given its diagnosis d.

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 )
 
@@ -19,7 +20,7 @@ func TestKeyKinds(t *testing.T) {
 		"underMinIsrPartitions": {"underMinIsr", "underMinIsr"},
 		"offlinePartitions":     {"partitionsOffline", "partitionsOffline"},
 	}
-	for _, kind := range diagnose.Kinds() {
+	for _, kind := range engine.Kinds() {
 		want, isShared := shared[kind]
 		if !isShared {
 			want = [2]string{string(kind), string(kind)}

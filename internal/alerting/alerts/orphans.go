@@ -9,6 +9,8 @@ import (
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/cluster"
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -19,17 +21,17 @@ import (
 const orphanHorizon = 24 * 60 * minute
 
 // outageAcross returns the outage that lasted from one time until another.
-func (o *Observation) outageAcross(from, until int64) diagnose.PastOutage {
-	return diagnose.OutageAcross(o.view.Changes(math.MaxInt64), from, until)
+func (o *Observation) outageAcross(from, until int64) cluster.PastOutage {
+	return cluster.OutageAcross(o.view.Changes(math.MaxInt64), from, until)
 }
 
 // inheritedOutage returns the outage that was due for an alert when this instance's state began, and how long that alert had waited.
-func (o *Observation) inheritedOutage() (outage diagnose.PastOutage, wait int64) {
+func (o *Observation) inheritedOutage() (outage cluster.PastOutage, wait int64) {
 	started := o.Started.UnixMilli()
-	outage = o.outageAcross(started-diagnose.OutagePending, started)
+	outage = o.outageAcross(started-engine.OutagePending, started)
 	isNoRestart := outage.HasCrash || outage.HasOverlap
-	if isNoRestart && o.Config.AllowsPending(diagnose.OutagePending*time.Millisecond) {
-		return outage, diagnose.OutagePending
+	if isNoRestart && o.Config.AllowsPending(engine.OutagePending*time.Millisecond) {
+		return outage, engine.OutagePending
 	}
 	wait = o.Config.For.Milliseconds()
 	return o.outageAcross(started-wait, started), wait
@@ -54,7 +56,7 @@ func (o *Observation) inheritKey(a *notify.Alert) {
 	due := outage.Began + wait
 	switch {
 	case len(o.outageAcross(due, due).Brokers) == o.view.Image.Cluster().NumBrokers():
-		a.Kind, a.Broker, a.SentKinds = string(diagnose.ClusterUnreachable), "", nil
+		a.Kind, a.Broker, a.SentKinds = string(cluster.ClusterUnreachable), "", nil
 	case o.Started.UnixMilli()-outage.Began <= maxMute: // a later loss of all brokers is a further outage
 		a.Kind, a.Broker = brokerDown, fmt.Sprint(outage.Brokers[0])
 		if len(outage.Brokers) > 1 {
@@ -105,7 +107,7 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 		add(brokerDown, fmt.Sprint(id), fmt.Sprintf("Broker %d is running again", id), []kafka.NodeID{id})
 	}
 	if len(brokers) == o.view.Image.Cluster().NumBrokers() {
-		add(string(diagnose.ClusterUnreachable), "", "The brokers are running again", brokers)
+		add(string(cluster.ClusterUnreachable), "", "The brokers are running again", brokers)
 		add(metadataUnavailable, "", "kraftside reads current cluster metadata again", nil)
 	}
 	o.Sender.Presume(presumed)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/topic"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 )
 
@@ -43,7 +44,7 @@ func (o *Observation) continueTopicAlerts(active []notify.Alert) {
 
 func isSameTopicProblem(earlier, a *notify.Alert) bool {
 	isAlike := a.Cluster == earlier.Cluster && a.Kind == earlier.Kind && a.Severity == earlier.Severity
-	beganTogether := a.Since.Sub(earlier.Since).Abs().Milliseconds() <= diagnose.TogetherWithin
+	beganTogether := a.Since.Sub(earlier.Since).Abs().Milliseconds() <= topic.TogetherWithin
 	return isAlike && (a.Subject == earlier.Subject || beganTogether && maps.Equal(a.Labels, earlier.Labels))
 }
 

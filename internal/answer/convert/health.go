@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/cluster"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/pipeline"
@@ -28,7 +28,7 @@ func Health(v *pipeline.View, h *health.Health) *api.Health {
 	if h.OffsetsUnderMinISR.Count > 0 {
 		out.OffsetsUnderMinISR = new(countOf(&h.OffsetsUnderMinISR))
 	}
-	state := diagnose.NewClusterState(v, h)
+	state := cluster.NewState(v, h)
 	for _, id := range slices.Sorted(maps.Keys(state.ClocksBehind)) {
 		out.ClocksOff = append(out.ClocksOff, api.ClockOff{Broker: id, BehindMs: state.ClocksBehind[id]})
 	}

@@ -1,14 +1,14 @@
 package convert
 
 import (
-	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/cluster"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
 
 // QuorumOf returns the state of the controller quorum in v.
-func QuorumOf(v *pipeline.View) health.Quorum { return diagnose.QuorumOf(v) }
+func QuorumOf(v *pipeline.View) health.Quorum { return cluster.QuorumOf(v) }
 
 // newQuorum converts q to its API form. It returns nil if the voters are unknown.
 func newQuorum(q health.Quorum) *api.Quorum {

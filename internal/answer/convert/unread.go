@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/text/nearest"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -17,7 +17,7 @@ func SingleGroup(v *pipeline.View, g *pipeline.Group) *api.Group {
 	out := Group(v, g)
 	names{topics: v.Image.Topics()}.unread(out, g.Group)
 	out.MissingTopics = slices.DeleteFunc(out.MissingTopics, func(m api.MissingTopic) bool { return v.TopicMayBeHidden(m.Topic) })
-	if !v.MetadataKnown() || diagnose.AheadOfMetadata(g.Group, v.Rebalances(g.ID), v.Image) {
+	if !v.MetadataKnown() || group.AheadOfMetadata(g.Group, v.Rebalances(g.ID), v.Image) {
 		out.MissingTopics = nil // they may exist
 	}
 	topicHashes(out, v, g)
@@ -31,7 +31,7 @@ func (n names) unread(out *api.Group, g *groups.Group) {
 			out.MissingTopics = append(out.MissingTopics, api.MissingTopic{Topic: name, Nearest: api.OrNull(nearest.Of(name, n.allExcept(g.SubscribedTopics)))})
 		}
 	}
-	out.Unread = diagnose.Unassigned(g, n.topics)
+	out.Unread = group.Unassigned(g, n.topics)
 }
 
 // allExcept yields the name of every topic that is not in a sorted list.

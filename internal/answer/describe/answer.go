@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -177,7 +178,7 @@ func causeOf(f *api.Finding) string {
 // progress is in no episode yet.
 func needsEpisode(f *api.Finding, e *api.Episode) bool {
 	kind := diagnose.Kind(f.Kind)
-	isAboutIt := kind.Overlaps() == diagnose.PastRebalances || kind.Overlaps() == diagnose.OpenRebalance && e.CompletedAt == nil
+	isAboutIt := kind.Overlaps() == engine.PastRebalances || kind.Overlaps() == engine.OpenRebalance && e.CompletedAt == nil
 	return isAboutIt && causeOf(f) == ""
 }
 

@@ -3,7 +3,7 @@ package answer
 import (
 	"time"
 
-	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/logs/applog"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -17,33 +17,33 @@ const oldLog = 5 * time.Minute
 
 // GroupsInLog returns the groups that logs from applog.NewSubjectAlone may be about. It returns only one if the most telling entry names it.
 func GroupsInLog(logs *applog.Result) []string {
-	return logs.Groups(diagnose.ReadLogAlone(&logs.Facts).Event)
+	return logs.Groups(group.ReadLogAlone(&logs.Facts).Event)
 }
 
-// NewLogOnly returns the explanation for logs from applog.NewSubjectAlone. group may be empty. server is the sidecar that is not running.
+// NewLogOnly returns the explanation for logs from applog.NewSubjectAlone. id is the group's ID, and may be empty. server is the sidecar that is not running.
 // Without withText, the explanation has no text from the files.
-func NewLogOnly(group string, logs *applog.Result, server string, clock humanize.Clock, withText bool) *Explanation {
+func NewLogOnly(id string, logs *applog.Result, server string, clock humanize.Clock, withText bool) *Explanation {
 	logged := logs.FactsAlone(withText)
-	reading := diagnose.ReadLogAlone(logged)
+	reading := group.ReadLogAlone(logged)
 	named := logs.Groups(reading.Event)
 	if len(named) == 1 && withText {
-		group = secrets.Mask(named[0])
+		id = secrets.Mask(named[0])
 	}
 	log := logs.ReportAlone(reading.Event, clock, withText)
-	// Only the brokers show whether a group is healthy, and whether an error holds it up.
+	// Only the brokers show whether a id is healthy, and whether an error holds it up.
 	a := &api.Answer{
 		State: "unknown", Next: reading.Next, LogNotes: log.Notes,
-		NotChecked: "the lag, the other members, whether the group is stalled, and whether a fault began in the cluster",
+		NotChecked: "the lag, the other members, whether the id is stalled, and whether a fault began in the cluster",
 	}
 	var lead clientfacts.Event
 	if reading.Event > 0 {
 		lead = logged.Events[reading.Event-1]
 	}
 	whose := ""
-	if group != "" && lead.IsAnonymous {
-		a.LogNotes = append(a.LogNotes, "Nothing shows that this is about "+humanize.Name(group)+".")
-	} else if group != "" && (reading.Event > 0 || log.HasLog) {
-		whose = " of " + humanize.Name(group)
+	if id != "" && lead.IsAnonymous {
+		a.LogNotes = append(a.LogNotes, "Nothing shows that this is about "+humanize.Name(id)+".")
+	} else if id != "" && (reading.Event > 0 || log.HasLog) {
+		whose = " of " + humanize.Name(id)
 	}
 	a.What = describeReading(&reading, lead.Kind.IsThreadState(), whose, log)
 	if end := logs.End(); end != 0 && clock.Now.Sub(time.UnixMilli(end)) > oldLog {
@@ -68,13 +68,13 @@ func NewLogOnly(group string, logs *applog.Result, server string, clock humanize
 		Error: "kraftside is not running at " + server + ", so the brokers were not queried; add --server, --target or --bootstrap-server",
 	}
 	return &Explanation{
-		Group: group, Answer: a, Rebalances: []api.Rebalance{}, Episodes: []api.Episode{}, Gaps: []api.Gap{},
+		Group: id, Answer: a, Rebalances: []api.Rebalance{}, Episodes: []api.Episode{}, Gaps: []api.Gap{},
 		Scope: Scope{Missing: []api.Missing{missing}}, ClientLog: log, LogOnly: true,
 	}
 }
 
 // describeReading returns the headline. whose is empty, or words such as " of billing".
-func describeReading(r *diagnose.LogReading, isOfThread bool, whose string, log *applog.Report) string {
+func describeReading(r *group.LogReading, isOfThread bool, whose string, log *applog.Report) string {
 	switch {
 	case isOfThread:
 		return "The thread dump" + whose + " shows " + r.Reported + "."

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
@@ -32,7 +32,7 @@ type Log struct {
 // errors would be taken for the group's.
 func (w *Workload) affectedPods() (pods []*pod, areFailing bool) {
 	if f := w.problem(); f != nil {
-		for _, number := range diagnose.FailingPods(w.problemOf(w.Group, f), w.facts) {
+		for _, number := range group.FailingPods(w.problemOf(w.Group, f), w.facts) {
 			pods = append(pods, w.pods[number-1])
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
@@ -15,8 +16,8 @@ import (
 // This file runs the rules' hypotheses about pods on this machine, for the findings of an instance that has not used the pods.
 
 // problemOf describes a finding for the rules. g is nil for a past incident.
-func (w *Workload) problemOf(g *api.Group, f *api.Finding) *diagnose.Problem {
-	p := &diagnose.Problem{
+func (w *Workload) problemOf(g *api.Group, f *api.Finding) *group.Problem {
+	p := &group.Problem{
 		Kind: diagnose.Kind(f.Kind), Severity: diagnose.Severity(f.Severity), Symptom: symptomOf(f), Now: w.Now, Until: w.Until,
 		HasLostMembers: describe.Supports(f, "membersLost"),
 	}
@@ -31,7 +32,7 @@ func (w *Workload) problemOf(g *api.Group, f *api.Finding) *diagnose.Problem {
 	}
 	for _, l := range cmp.Or(g.Lag, new(api.GroupLag)).Partitions {
 		if l.CommittedAt != nil && l.AgeMs != nil {
-			p.Commits = append(p.Commits, diagnose.LastCommit{At: int64(*l.CommittedAt), WaitingSince: w.Now - *l.AgeMs})
+			p.Commits = append(p.Commits, group.LastCommit{At: int64(*l.CommittedAt), WaitingSince: w.Now - *l.AgeMs})
 		}
 	}
 	return p
@@ -63,7 +64,7 @@ func (w *Workload) reconsiderGroup(g *api.Group) {
 
 // reconsider copies the rules' conclusion into a finding.
 func (w *Workload) reconsider(g *api.Group, f *api.Finding) {
-	c := diagnose.Reconsider(&diagnose.Earlier{
+	c := group.DiagnoseWithPods(&group.Earlier{
 		Problem: *w.problemOf(g, f), Place: rootcause.Place(f.Place), Candidates: candidatesOf(f.Differential), IsIgnored: g.Ignored,
 		ClientEvent: f.ClientEvent,
 	}, w.facts)
@@ -95,11 +96,11 @@ func (r *Report) ExplainPast(i *api.Incident) {
 	if r.w == nil || i == nil {
 		return
 	}
-	earlier := &diagnose.Earlier{Problem: *r.w.problemOf(nil, &i.Finding), Place: rootcause.Place(i.Finding.Place)}
+	earlier := &group.Earlier{Problem: *r.w.problemOf(nil, &i.Finding), Place: rootcause.Place(i.Finding.Place)}
 	if i.Cause != "" {
 		earlier.Candidates = []rootcause.Candidate{{Cause: i.Cause, Verdict: rootcause.Supported}}
 	}
-	if c := diagnose.Reconsider(earlier, r.w.facts); c.Clause != "" {
+	if c := group.DiagnoseWithPods(earlier, r.w.facts); c.Clause != "" {
 		r.Cause = r.w.nameCause(convert.PodReference(c.Pods), c.Next)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -103,14 +103,14 @@ func (w *Workload) hasOwnedAll(topics []string) bool {
 
 // isRestartHarmful reports whether a rollback, which restarts every member, would worsen another finding or a failure of the pods.
 func (w *Workload) isRestartHarmful(g *api.Group) bool {
-	isHarmed := func(f api.Finding) bool { return diagnose.IsRestartHarmful(candidatesOf(f.Differential)) }
+	isHarmed := func(f api.Finding) bool { return group.IsRestartHarmful(candidatesOf(f.Differential)) }
 	var troubles []rootcause.Candidate
 	for _, p := range w.facts.Pods {
 		if p.IsActive && p.Trouble.Cause != "" {
 			troubles = append(troubles, rootcause.Candidate{Cause: string(p.Trouble.Cause), Verdict: rootcause.Supported})
 		}
 	}
-	return slices.ContainsFunc(g.Diagnosis.Findings, isHarmed) || diagnose.IsRestartHarmful(troubles)
+	return slices.ContainsFunc(g.Diagnosis.Findings, isHarmed) || group.IsRestartHarmful(troubles)
 }
 
 // explainDroppedTopics makes the rollout the cause of a leading finding about the subscription. lead may be nil.

@@ -11,9 +11,14 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/cluster"
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/facts/diskforecast"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
 var (
@@ -157,7 +162,7 @@ type outcome struct {
 	quiet []int64
 }
 
-func (s *scenario) run(seed uint64) (o outcome) {
+func (s *scenario) run(shared engine.Shared, seed uint64) (o outcome) {
 	total := s.sizeOf(seed)
 	d, onset := s.newDisk(seed)
 	o.onset = onset
@@ -183,7 +188,7 @@ func (s *scenario) run(seed uint64) (o outcome) {
 		if isUnchanged {
 			continue
 		}
-		severity := severityOf(now, reading)
+		severity := severityOf(shared, now, reading)
 		if severity == diagnose.Warning && was == "" {
 			o.warnings++
 		}
@@ -215,11 +220,21 @@ func nameOf(f *readings.Filler) string {
 	return f.Topic
 }
 
-// diagnose returns the severity that the rules give a reading, or "".
-func severityOf(now int64, reading readings.Disk) diagnose.Severity {
+// oneBroker returns the facts about a cluster that has only broker 1.
+func oneBroker(t *testing.T) engine.Shared {
+	c := webtest.New(t, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode})
+	c.Metadata(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`)
+	shared := engine.NewShared(c.View(), c.Now(), nil)
+	shared.SkipsCauses = true
+	return shared
+}
+
+// severityOf returns the severity that the rules give a reading, or "".
+func severityOf(shared engine.Shared, now int64, reading readings.Disk) diagnose.Severity {
+	shared.Now = now
 	node := readings.Node{ID: 1, Disks: &readings.Disks{At: now, Dirs: []readings.Disk{reading}}}
-	state := &diagnose.ClusterState{Health: new(health.Health), Readings: readings.Snapshot{1: {node}}}
-	for _, f := range diagnose.CheckState(state, now).Findings {
+	state := &cluster.State{Health: new(health.Health), Readings: readings.Snapshot{1: {node}}}
+	for _, f := range cluster.Diagnose(&shared, state).Causes {
 		if f.Kind == "diskFilling" {
 			return f.Severity
 		}
@@ -236,7 +251,7 @@ func TestFortnight(t *testing.T) {
 	for _, s := range scenarios {
 		var pages, warnings, listings, late, named int
 		for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
-			o := s.run(seed)
+			o := s.run(oneBroker(t), seed)
 			pages += o.pages
 			warnings += o.warnings
 			listings += o.listings

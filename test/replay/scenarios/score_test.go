@@ -115,8 +115,8 @@ func TestEveryKindHasAScenario(t *testing.T) {
 	}
 	for _, section := range sections {
 		kind := diagnose.Kind(section[1])
-		_, err := os.Stat("../../../internal/diagnose/testdata/" + string(kind) + ".txt")
-		hasCasesInstead := kind.About() != subject.Group && err == nil
+		cases, _ := filepath.Glob("../../../internal/diagnose/*/testdata/" + string(kind) + ".txt") // the pattern is valid
+		hasCasesInstead := kind.About() != subject.Group && len(cases) > 0
 		if !hasCasesInstead {
 			assert.Contains(t, terms, string(kind), "add a scenario for this kind")
 		}

@@ -48,13 +48,17 @@ var testSupport = []string{
 	"groups/record/recordtest", "store/storetest", "internal/protocol/logdir/logdirtest", "internal/protocol/recordgen/vectors",
 }
 
+// subjects lists the packages with the rules about one type of subject. None may import another, so a rule reaches only the facts about
+// its own subject and the shared ones.
+var subjects = []string{"internal/diagnose/cluster", "internal/diagnose/group", "internal/diagnose/topic"}
+
 // pure lists the packages without clocks, goroutines, logging or I/O.
 var pure = []string{
-	"brokerconfig", "delta", "findings", "groups", "groups/assignor", "groups/record", "history", "image", "kafka",
-	"metadatalog/record", "rebalance", "rebalance/internal/advice", "rebalance/internal/episode",
-	"rebalance/internal/turnover", "topichash", "whatif",
+	"delta", "groups", "groups/assignor", "groups/record", "image", "kafka", "metadatalog/record", "rebalance",
+	"rebalance/internal/advice", "rebalance/internal/episode", "rebalance/internal/turnover", "topichash",
 	"internal/config/clientprops", "internal/config/grouprules",
-	"internal/diagnose", "internal/diagnose/rootcause",
+	"internal/diagnose", "internal/diagnose/cluster", "internal/diagnose/engine", "internal/diagnose/group",
+	"internal/diagnose/infer", "internal/diagnose/rootcause", "internal/diagnose/topic",
 	"internal/facts/authority", "internal/facts/clientfacts", "internal/facts/connect", "internal/facts/departure",
 	"internal/facts/diskforecast", "internal/facts/isrshrink", "internal/facts/measure", "internal/facts/podfacts",
 	"internal/facts/storm", "internal/facts/subject", "internal/facts/throttle",
@@ -62,11 +66,11 @@ var pure = []string{
 	"internal/platform/rowvalue", "internal/platform/sorting",
 	"internal/protocol/clients", "internal/protocol/consumerprotocol", "internal/protocol/sharerecord",
 	"internal/protocol/transactionrecord", "internal/protocol/wire",
-	"internal/replay/pollreport",
+	"internal/replay/brokerconfig", "internal/replay/history", "internal/replay/pollreport",
 	"internal/requests/refusal",
 	"internal/text/humanize", "internal/text/kafkacmd", "internal/text/manualurl", "internal/text/namepattern",
 	"internal/text/nearest", "internal/text/secrets", "internal/text/shortanswer", "internal/text/wording",
-	"internal/whatif/safety",
+	"internal/whatif", "internal/whatif/safety",
 }
 
 // libraries lists third-party modules that are restricted to a few directories. Tests may import any of them.
@@ -97,7 +101,7 @@ func TestTree(t *testing.T) {
 
 // TestListsNameDirectories keeps a move from silently lifting a restriction.
 func TestListsNameDirectories(t *testing.T) {
-	named := slices.Concat(testSupport, pure, mutators)
+	named := slices.Concat(testSupport, subjects, pure, mutators)
 	for _, l := range layers {
 		named = append(named, l.directories...)
 	}

@@ -13,6 +13,7 @@ func TestRulesBite(t *testing.T) {
 		"same layer":           {"delta/a.go", `import _ ` + ours + `image"`, ""},
 		"lower layer":          {"internal/serve/web/a.go", `import _ ` + ours + `store"`, ""},
 		"higher layer":         {"image/a.go", `import _ ` + ours + `store"`, "the writer layer is above the replay layer"},
+		"another subject":      {"internal/diagnose/group/a.go", `import _ ` + ours + `internal/diagnose/cluster"`, "about another subject"},
 		"tests see more":       {"image/a_test.go", `import _ ` + ours + `store"`, ""},
 		"test support":         {"internal/cli/a.go", `import _ ` + ours + `store/storetest"`, "it is for tests"},
 		"test support in test": {"test/live/e2e/a.go", `import _ ` + ours + `test/harness/realkafka"`, ""},

@@ -113,6 +113,8 @@ func (s source) refusesOurs(ours string) string {
 		return ""
 	case isForTests(ours):
 		return "it is for tests"
+	case slices.Contains(subjects, s.dir) && slices.Contains(subjects, ours):
+		return "its facts are about another subject"
 	case to > from:
 		return fmt.Sprintf("the %s layer is above the %s layer", layers[to].name, layers[from].name)
 	}

@@ -17,7 +17,7 @@ var (
 	// sentenceFields are the fields that hold the sentences of a finding or an answer.
 	sentenceFields = []string{
 		"Summary", "Headline", "Evidence", "Remedy", "PlaceEvidence", "Outlook", "What", "Where", "Why", "Next", "NotChecked", "Unchecked",
-		"clause",
+		"Clause", "clause",
 	}
 	relativeTime = regexp.MustCompile(`(^"|%s) ago\b`)
 )
@@ -31,7 +31,7 @@ func sentenceEdits(s source) (found []string) {
 	ast.Inspect(s.file, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.BasicLit:
-			if s.dir == "internal/diagnose" && relativeTime.MatchString(n.Value) {
+			if isBelowAny(s.dir, []string{"internal/diagnose"}) && relativeTime.MatchString(n.Value) {
 				report(n, "use ago, so that a later reader gets a true time")
 			}
 		case *ast.CallExpr:

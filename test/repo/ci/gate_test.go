@@ -18,17 +18,17 @@ import (
 // essentialTests lists, by file, the slow checks for harm, false statements and wrong pages. The gate runs them without
 // sampling, whatever its time budget.
 var essentialTests = map[string]string{
-	"internal/cli/command/pods_properties_test.go": "TestPodProperties",
-	"internal/diagnose/fortnight_traffic_test.go":  "TestTopicFortnight",
-	"internal/alerting/alerts/fortnight_test.go":   "TestFortnight",
-	"test/live/e2e/admin_access_test.go":           "TestAdminAccess",
-	"test/live/e2e/admin_clients_test.go":          "TestAdminClients",
-	"test/live/e2e/admin_test.go":                  "TestAdmin",
-	"test/live/e2e/printed_test.go":                "TestPrintedCommands",
-	"test/replay/scenarios/client_log_test.go":     "TestClientLogs",
-	"test/replay/scenarios/properties_test.go":     "TestProperties",
-	"test/replay/scenarios/score_test.go":          "TestScore",
-	"test/live/soak/soak_test.go":                  "TestSoak",
+	"internal/cli/command/pods_properties_test.go":      "TestPodProperties",
+	"internal/diagnose/topic/fortnight_traffic_test.go": "TestTopicFortnight",
+	"internal/alerting/alerts/fortnight_test.go":        "TestFortnight",
+	"test/live/e2e/admin_access_test.go":                "TestAdminAccess",
+	"test/live/e2e/admin_clients_test.go":               "TestAdminClients",
+	"test/live/e2e/admin_test.go":                       "TestAdmin",
+	"test/live/e2e/printed_test.go":                     "TestPrintedCommands",
+	"test/replay/scenarios/client_log_test.go":          "TestClientLogs",
+	"test/replay/scenarios/properties_test.go":          "TestProperties",
+	"test/replay/scenarios/score_test.go":               "TestScore",
+	"test/live/soak/soak_test.go":                       "TestSoak",
 }
 
 // command is a shell command, split into words without their quotes.

@@ -1,0 +1,7 @@
+package cluster_test
+
+const (
+	second = 1000
+	minute = 60 * second
+	hour   = 60 * minute
+)

@@ -1,0 +1,69 @@
+package engine
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/text/manualurl"
+)
+
+// Kind identifies a rule, and the findings that it reports. Released kinds are API.
+type Kind string
+
+// Kinds returns the kinds of all rules, sorted.
+func Kinds() []Kind { return slices.Sorted(maps.Keys(defined)) }
+
+// Rule returns the kind's rule, which is empty if this release has none.
+func (k Kind) Rule() *Rule { return cmp.Or(defined[k], noRule) }
+
+// noRule stands for a kind that only a stored incident still has.
+var noRule = new(Rule)
+
+// About returns the type of subject that findings of this kind are about.
+func (k Kind) About() subject.Kind { return k.Rule().about }
+
+// Overlaps returns what else reports the same problem as the kind's rule, or 0.
+func (k Kind) Overlaps() Overlap { return k.Rule().Overlaps }
+
+// IsFirsthand reports whether findings of this kind are current even if the metadata is not.
+func (k Kind) IsFirsthand() bool { return k.Rule().IsFirsthand() }
+
+// Alerting returns how findings of this kind are sent.
+func (k Kind) Alerting() Alerting { return k.Rule().Alert }
+
+// Problem returns the problem of the incidents that findings of this kind belong to.
+func (k Kind) Problem() string {
+	if r := defined[k]; r != nil && r.Problem != "" {
+		return string(r.Problem)
+	}
+	return string(k)
+}
+
+// ManualURL returns the URL of the kind's section in the manual.
+func (k Kind) ManualURL() string { return manualurl.Finding(string(k)) }
+
+// Was returns the predicate for a past finding of this kind. lasted is its duration as text, or "" if that is unknown.
+func (k Kind) Was(lasted string) string {
+	if lasted != "" {
+		lasted = " for " + lasted
+	}
+	return strings.Replace(cmp.Or(k.Rule().Was, "had a problem{for}"), "{for}", lasted, 1)
+}
+
+// MayBeIntended reports whether findings of this kind are informational while the brokers cannot tell if the group should be
+// consuming. Kubernetes may know more.
+func (k Kind) MayBeIntended() bool {
+	return k == "noConsumers" || k == "stuck" || k == "rebalanceWaiting"
+}
+
+// Symptom returns the effect that findings of this kind report, or "" if they name their own cause.
+func (k Kind) Symptom() rootcause.Symptom {
+	if r := defined[k]; r != nil && !r.NamesCause {
+		return r.Symptom
+	}
+	return ""
+}

@@ -1,0 +1,68 @@
+package engine
+
+import (
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/incident"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
+)
+
+// Symptom returns the finding in the form that the incident log takes. timing is called only for a problem, and returns the values of
+// incident.Symptom.OpensAfter and Pending.
+func (f *Finding) Symptom(timing func(*Finding) (opensAfter, pending int64)) incident.Symptom {
+	lasting, later := f.Parts.Lasting(), shortanswer.Absolute
+	s := incident.Symptom{
+		Finding: incident.Finding{
+			Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence),
+			Summary: later.Finish(f.draft.Summary), Evidence: later.Finish(JoinSentences(f.draft.Impact, f.draft.FullEvidence())),
+			Remedy: f.Text.Remedy, Alternatives: f.Differential.Prose(), Place: string(f.Place), IsAfterRepair: f.IsAfterRepair,
+			ExplainedBy: f.ExplainedBy, Parts: lasting, Answer: lasting.Answer(later),
+		},
+		Current: f.Parts, YieldsTo: f.YieldsTo,
+		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
+		Persists: (f.Persists || f.Rule.Overlaps == Cluster) && !f.isMuted, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
+	}
+	if f.isReplay() { // its remedy is momentary
+		s.Remedy = ""
+	} else if f.Addendum.Summary != "" {
+		s.Summary += ". " + f.Addendum.Summary
+	}
+	if s.IsProblem() {
+		s.OpensAfter, s.Pending = timing(f)
+		if s.Pending > 0 { // the incident must exist when its alert is sent
+			s.OpensAfter = min(s.OpensAfter, s.Pending)
+		}
+	}
+	s.SharedID, s.Brokers, s.Groups, s.MoreGroups = f.SharedID, f.Brokers, f.Groups, f.MoreGroups
+	s.Impact.Groups, s.Impact.Partitions = len(f.Groups), f.NumPartitions
+	if cause := f.Differential.Leading(); cause != nil {
+		s.Cause, s.SharedID = cause.Cause, cause.SharedID
+	}
+	for _, numbers := range f.Partitions {
+		s.Impact.Partitions += len(numbers)
+	}
+	return s
+}
+
+// FinishPast is like Finish, for findings that have had no inquiry, and whose commands are no longer safe to run.
+func (d *Diagnosis) FinishPast() {
+	for i := range d.Findings {
+		f := &d.Findings[i]
+		f.draft = f.Text
+		f.Parts.Add(shortanswer.What, shortanswer.Essential, f.Text.Summary)
+		f.Parts.Add(shortanswer.Where, shortanswer.Essential, f.Place.Sentence())
+		f.Parts.Add(shortanswer.Why, shortanswer.Essential, f.Text.Evidence)
+		f.Parts.Add(shortanswer.Why, shortanswer.Detail, f.Text.Detail)
+		f.Parts.Add(shortanswer.Next, shortanswer.Essential, f.Text.Remedy)
+	}
+}
+
+// OpensAfter implements incident.Symptom.OpensAfter for a broker, a topic or the cluster.
+func (f *Finding) OpensAfter() int64 {
+	if (f.Severity == Critical || f.Subject.Kind == subject.Topic) && f.Since != 0 {
+		return 0
+	}
+	if f.IsEntrenched {
+		return RoutineOutage
+	}
+	return max(RoutineOutage, f.Rule.Alert.For(f.Severity).After)
+}

@@ -15,12 +15,12 @@ type batch struct {
 	lingers time.Duration
 	// faultCohort and healthyCohort are the default score.Truth.Cohort of the scenarios with and without a fault.
 	faultCohort, healthyCohort string
-	// hasClientLogs is set for the batches that TestClientLogs grades instead of TestScore.
+	// hasClientLogs is set for the batches that are graded in client-logs.txt instead of scoreboard.txt.
 	hasClientLogs bool
 	// hasOpenQuestions is set if the play functions call question, which names no subject. The client logs are then recorded too.
 	hasOpenQuestions bool
-	// failsProperties is set if the answers are known to violate a property. TestProperties then runs only if -batches is given.
-	failsProperties bool
+	// isErratic is set if brokers fail so often that two replays see different states, depending on which broker each request reaches.
+	isErratic bool
 }
 
 // batches holds every batch by name. Each is recorded in testdata/NAME.zip. To add a scenario without re-recording others,

@@ -20,7 +20,7 @@ func withBlind4(all map[string]batch) map[string]batch {
 // blind4Batch returns a batch whose scenarios call question, and whose workloads stop at the given time.
 func blind4Batch(c cluster, ends minute) batch {
 	return batch{
-		cluster: c, ends: ends, faultCohort: "blind-4", healthyCohort: "blind-4-healthy", hasOpenQuestions: true, failsProperties: true,
+		cluster: c, ends: ends, faultCohort: "blind-4", healthyCohort: "blind-4-healthy", hasOpenQuestions: true, isErratic: true,
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/test/harness/sampling"
 	"github.com/kraftside/kraftside/test/replay/score"
 )
 
@@ -22,13 +21,15 @@ var toldApart = map[string]string{
 	"pauses.kafkajs": "malformed.kafkajs",
 }
 
-// TestClientLogs grades the answers with and without the applications' logs, and compares them with the committed scoreboard.
-func TestClientLogs(t *testing.T) {
-	sampling.Skip(t)
+// checkClientLogs checks the answers with and without the applications' logs. If the given batches are all that have such logs,
+// it also compares the grades with the committed scoreboard.
+func checkClientLogs(t *testing.T, board score.Board, names []string) {
 	const path = "testdata/client-logs.txt"
-	board := score.Replay(t, recordings(true), truths(), []string{score.ClientLogMode})
 	assert.Empty(t, strings.Join(board.MisledByLogs(), "\n"))
 	assert.Empty(t, strings.Join(board.VaguerWithLogs(), "\n"))
+	if len(names) < len(batchNames("*", true)) {
+		return
+	}
 	for fault, twin := range toldApart {
 		assert.Contains(t, truths()[fault].Causes, "cause/"+board.CauseWithLogs(fault), fault)
 		assert.NotEqual(t, board.CauseWithLogs(fault), board.CauseWithLogs(twin), "%s and %s", fault, twin)
@@ -36,7 +37,7 @@ func TestClientLogs(t *testing.T) {
 	}
 	for _, s := range allScenarios() {
 		if batches[s.batch].hasClientLogs {
-			assert.NotNil(t, board[s.name], "record %s with make record-score", s.name)
+			assert.NotNil(t, board[s.name], "record %s with make record WHAT=scenarios", s.name)
 		}
 	}
 	if *rewrite {

@@ -5,6 +5,6 @@
 // has its truth, its play function and the name of its batch. The other files are the harness, and remedies_*_test.go holds
 // the trials of the remedies.
 //
-// `make record-score` plays a batch on real Kafka, and saves its recording in testdata. Package score replays the recordings,
-// for the scoreboard and for `make answer`.
+// `make record WHAT=scenarios` plays a batch on real Kafka, and saves its recording in testdata. Package score replays the
+// recordings, for the scoreboard and for `make answer`.
 package scenarios

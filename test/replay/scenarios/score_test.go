@@ -4,9 +4,7 @@ package scenarios
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -20,50 +18,40 @@ import (
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/logs/brokerlog"
-	"github.com/kraftside/kraftside/test/harness/sampling"
 	"github.com/kraftside/kraftside/test/harness/simcluster"
 	"github.com/kraftside/kraftside/test/replay/score"
 )
 
-var rewrite = flag.Bool("rewrite", false, "regenerate the scoreboard")
-
 const scoreboard = "testdata/scoreboard.txt"
 
-// recordings returns the paths of the recordings that have client logs, or of the others.
-func recordings(withClientLogs bool) (paths []string) {
-	for _, name := range slices.Sorted(maps.Keys(batches)) {
-		if batches[name].hasClientLogs == withClientLogs {
-			paths = append(paths, "testdata/"+name+".zip")
-		}
-	}
-	return paths
-}
-
-// TestScore replays the recordings, and compares the grades with the committed scoreboard.
-func TestScore(t *testing.T) {
-	recordings := recordings(false)
-	modes := score.Modes()
-	if !*rewrite {
-		modes = sampling.Pick(modes, []string{score.FullMode})
-	}
-	board := score.ReplayMissing(t, gradedForProperties, recordings, truths(), modes)
-	if *rewrite {
-		require.NoError(t, os.WriteFile(scoreboard, []byte(board.String()), 0o644))
-	}
-	if len(modes) > 1 {
-		tables := strings.Split(board.String(), "\n\n")
-		t.Logf("\n%s\n\n%s", tables[0], tables[1])
-	}
+// checkScore compares the grades of the given batches with the committed scoreboard.
+func checkScore(t *testing.T, board score.Board, names []string) {
+	score.CheckAnswerLengths(t)
 	var unrecorded []string
 	for _, s := range allScenarios() {
-		if board[s.name] == nil && !batches[s.batch].hasClientLogs {
+		if board[s.name] == nil && slices.Contains(names, s.batch) {
 			unrecorded = append(unrecorded, s.name)
 		}
 	}
-	require.Empty(t, strings.Join(unrecorded, " "), "record these scenarios with make record-score")
+	require.Empty(t, strings.Join(unrecorded, " "), "record these scenarios with make record WHAT=scenarios")
+	isWhole := len(names) == len(batchNames("*", false))
+	if isWhole {
+		tables := strings.Split(board.String(), "\n\n")
+		t.Logf("\n%s\n\n%s", tables[0], tables[1])
+	}
+	if *rewrite {
+		require.True(t, isWhole && !testing.Short(), "-rewrite needs every batch and mode")
+		require.NoError(t, os.WriteFile(scoreboard, []byte(board.String()), 0o644))
+	}
 	golden, err := os.ReadFile(scoreboard)
 	require.NoError(t, err)
-	changes := score.Changes(string(golden), board.String(), modes)
+	modes := scoredModes()
+	compare := func(board score.Board) []score.Change {
+		changes := score.Changes(string(golden), board.String(), modes)
+		// The totals depend on every batch.
+		return slices.DeleteFunc(changes, func(c score.Change) bool { return !isWhole && board[c.Title] == nil })
+	}
+	changes := compare(board)
 	if len(changes) == 0 {
 		return
 	}
@@ -72,7 +60,11 @@ func TestScore(t *testing.T) {
 	modes = slices.DeleteFunc(modes, func(mode string) bool {
 		return mode != score.FullMode && !slices.ContainsFunc(changes, func(c score.Change) bool { return c.Mode == mode })
 	})
-	again := score.Changes(string(golden), score.Replay(t, recordings, truths(), modes).String(), modes)
+	second := make(score.Board)
+	for _, name := range names {
+		second.Add(t, score.Replay(t, recordingOf(name), truths(), score.Selection{Scored: modes}).Board)
+	}
+	again := compare(second)
 	var report strings.Builder
 	for _, c := range changes {
 		if slices.ContainsFunc(again, func(other score.Change) bool { return other.Row == c.Row }) {

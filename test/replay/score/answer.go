@@ -38,7 +38,7 @@ func Answer(t *testing.T, path string, q Question) string {
 	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
 	i := slices.IndexFunc(manifest.Runs, func(r Run) bool { return r.name() == q.Scenario })
 	if i < 0 {
-		t.Fatalf("%s has no recording of %s; record it with make record-score", path, q.Scenario)
+		t.Fatalf("%s has no recording of %s; record it with make record WHAT=scenarios", path, q.Scenario)
 	}
 	run := manifest.Runs[i]
 	r := newReplay(t, modeNamed(t, cmp.Or(q.Mode, FullMode)), recording, &manifest)

@@ -67,7 +67,7 @@ func ToolResults(t *testing.T, path, mode string, scenarios []string) map[string
 			last = run.Asked
 		}
 	}
-	require.Len(t, results, len(scenarios), "%s lacks one of %v; record it with make record-score", path, scenarios)
+	require.Len(t, results, len(scenarios), "%s lacks one of %v; record it with make record WHAT=scenarios", path, scenarios)
 	asked.SidecarRestarts = slices.DeleteFunc(manifest.SidecarRestarts, func(s SidecarRestart) bool { return s.At.After(last) })
 	asked.SidecarOutages = manifest.SidecarOutages
 	r.onQuestion = func(t *testing.T, client *http.Client, group string) {

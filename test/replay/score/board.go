@@ -1,155 +1,35 @@
 package score
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"text/tabwriter"
-	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/kraftside/kraftside/test/harness/simcluster"
 )
 
 // Board holds the grade of each scenario, by name and mode.
 type Board map[string]map[string]grade
 
-// Replay grades the scenarios in the recordings in the named modes. Each recording and mode is a parallel subtest, which
-// logs the details of its errors.
-func Replay(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string) Board {
-	return ReplayMissing(t, nil, recordings, truths, modeNames)
-}
-
-// ReplayMissing is like Replay, but reuses the grades in known, which must be based on the same truths. They may come from
-// ReplayInDetail, because reading a group's candidates does not change a sidecar's state.
-func ReplayMissing(t *testing.T, known Board, recordings []string, truths map[string]Truth, modeNames []string) Board {
-	return replayAll(t, known, recordings, truths, modeNames, time.Minute)
-}
-
-// ReplayInDetail is like Replay, but reads the candidates in every sample, which Violations needs. The result also
-// has a row for each broker, each sampled topic and the cluster, so it cannot be printed.
-func ReplayInDetail(t *testing.T, recordings []string, truths map[string]Truth, modeNames []string) Board {
-	return replayAll(t, nil, recordings, truths, modeNames, 0)
-}
-
-// Keep adds the grades of other without their samples, which take most of the memory and which only Violations needs.
-func (b Board) Keep(other Board) {
+// Add adds the grades of other, which must be of other scenarios or modes.
+func (b Board) Add(t *testing.T, other Board) {
 	for id, grades := range other {
+		for mode, g := range grades {
+			require.NotContains(t, b[id], mode, "%s is in two recordings", id)
+			b.set(id, mode, g)
+		}
+	}
+}
+
+func (b Board) set(id, mode string, g grade) {
+	if b[id] == nil {
 		b[id] = make(map[string]grade)
-		for name, g := range grades {
-			g.samples = nil
-			b[id][name] = g
-		}
 	}
-}
-
-// gradesOf returns the grades of the runs in one mode, or nil if any is missing.
-func (b Board) gradesOf(runs []Run, mode string) Board {
-	selected := make(Board)
-	for _, run := range runs {
-		g, isKnown := b[run.name()][mode]
-		if !isKnown {
-			return nil
-		}
-		selected[run.name()] = map[string]grade{mode: g}
-	}
-	return selected
-}
-
-func replayAll(t *testing.T, known Board, recordings []string, truths map[string]Truth, modeNames []string, detailInterval time.Duration) Board {
-	board := make(Board)
-	var mu sync.Mutex
-	t.Run("replay", func(t *testing.T) {
-		for _, path := range recordings {
-			open := sync.OnceValues(func() (*simcluster.Recording, error) { return simcluster.Open(path) })
-			batch := strings.TrimSuffix(filepath.Base(path), ".zip")
-			for _, name := range modeNames {
-				m := modeNamed(t, name)
-				t.Run(batch+"/"+m.name, func(t *testing.T) {
-					t.Parallel()
-					recording, err := open()
-					require.NoError(t, err)
-					grades := m.grade(t, known, batch, recording, truths, detailInterval)
-					mu.Lock()
-					defer mu.Unlock()
-					for id, g := range grades {
-						if board[id] == nil {
-							board[id] = make(map[string]grade)
-						}
-						require.NotContains(t, board[id], m.name, "%s is in two recordings", id)
-						maps.Copy(board[id], g)
-					}
-				})
-			}
-		}
-	})
-	checkAnswerLengths(t)
-	return board
-}
-
-func (m *mode) grade(
-	t *testing.T, known Board, batch string, recording *simcluster.Recording, truths map[string]Truth, detailInterval time.Duration,
-) Board {
-	if m.readsLogs && recording.ServerLogs == nil {
-		return nil
-	}
-	var manifest Manifest
-	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
-	faults, isCompared := subjectFaults(manifest.Runs, truths), detailInterval == 0
-	if m.restarts && manifest.SidecarRestarts == nil || m.hasPeers && faults == nil {
-		return nil
-	}
-	isErratic := slices.ContainsFunc(manifest.Runs, func(r Run) bool { return truths[r.name()].IsErraticWhenPolled })
-	if isErratic && m.watchesByPolling() && !isCompared {
-		return nil
-	}
-	if grades := known.gradesOf(manifest.Runs, m.name); grades != nil && manifest.SidecarRestarts == nil {
-		return grades // a recording with sidecar restarts is replayed again, because ReplayInDetail omits them
-	}
-	if isCompared && !m.restarts { // a restart loses input
-		manifest.SidecarRestarts = nil
-	}
-	r := newReplay(t, *m, recording, &manifest)
-	r.samples, r.detailInterval, r.explains = true, detailInterval, *transcripts != ""
-	if isCompared || faults != nil {
-		r.subjects, r.subjectOf = make(map[Subject][]sample), subjectsByGroup(manifest.Runs, truths)
-	}
-	observed, grades := r.observe(t, &manifest), make(Board)
-	moveEffects(observed, faults)
-	if isCompared {
-		for subject, samples := range r.subjects {
-			j := subjectJudge{subject, recording, slices.Concat(faults, culpritFaults(manifest.Runs, truths))}
-			grades[fmt.Sprint(batch, ": ", subject)] = map[string]grade{m.name: j.grade(samples)}
-		}
-	}
-	for _, run := range manifest.Runs {
-		truth, isListed := truths[run.name()]
-		require.True(t, isListed, "the recorded scenario %s is not in the table", run.name())
-		j := judge{
-			Truth: &truth, Run: &run, observation: observed[run.Group], recording: recording,
-			restarts: manifest.Restarts, sidecarRestarts: manifest.SidecarRestarts, faults: faults, subjects: r.subjects,
-		}
-		if !m.readsClientLogs {
-			grades[run.name()] = map[string]grade{m.name: j.gradeAndLog(t, m.name)}
-			continue
-		}
-		grades[run.name()] = map[string]grade{FullMode: j.run()}
-		for name := range j.withClientLog {
-			with := j
-			with.observation = j.inMode(name)
-			grades[run.name()][name] = with.gradeAndLog(t, name)
-		}
-		checkScreen(t, run.name(), string(j.inMode(ClientLogMode).explanation))
-	}
-	grades.omitReconnects(recording)
-	return grades
+	b[id][mode] = g
 }
 
 // gradeAndLog also logs the details of every miss.

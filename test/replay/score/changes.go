@@ -16,6 +16,8 @@ type Change struct {
 	Mode string
 	// Row names the table, the row and the column.
 	Row string
+	// Title is the name of the scenario or of the total that the row is about.
+	Title string
 	// Was and Is are the values. One is empty if only the other board has the row.
 	Was, Is string
 }
@@ -29,7 +31,7 @@ func Changes(earlier, later string, modeNames []string) (changes []Change) {
 	maps.Copy(either, is)
 	for c := range either {
 		if slices.Contains(modeNames, c.mode) && !sameValue(was[c], is[c]) {
-			changes = append(changes, Change{Mode: c.mode, Row: c.row, Was: was[c], Is: is[c]})
+			changes = append(changes, Change{Mode: c.mode, Row: c.row, Title: c.title, Was: was[c], Is: is[c]})
 		}
 	}
 	slices.SortFunc(changes, func(a, b Change) int { return strings.Compare(a.Row, b.Row) })
@@ -37,9 +39,23 @@ func Changes(earlier, later string, modeNames []string) (changes []Change) {
 }
 
 // cell is a place in a board, with the mode that its value comes from.
-type cell struct{ mode, row string }
+type cell struct{ mode, row, title string }
 
-var gutter = regexp.MustCompile(`  +`)
+var (
+	gutter         = regexp.MustCompile(`  +`)
+	countedHeading = regexp.MustCompile(`^(\d+) (.*)$`)
+)
+
+// modeOfColumn returns the mode that has to be replayed to reproduce a column of the table with the given heading.
+func modeOfColumn(heading, column string) string {
+	switch {
+	case heading == strings.TrimSpace(brokerLogHeading):
+		return withBrokerLog.name // the table lists only the scenarios that this mode has graded
+	case !slices.Contains(Modes(), column):
+		return FullMode // a deadline is the same in all modes
+	}
+	return column
+}
 
 // readCells returns the values in a result of Board.String.
 func readCells(board string) map[cell]string {
@@ -47,23 +63,23 @@ func readCells(board string) map[cell]string {
 	for table := range strings.SplitSeq(strings.TrimSpace(board), "\n\n") {
 		lines := strings.Split(table, "\n")
 		header := gutter.Split(lines[0], -1)
+		heading := header[0]
+		if match := countedHeading.FindStringSubmatch(heading); match != nil { // a scenario's row does not depend on the count
+			heading = match[2]
+			cells[cell{modeOfColumn(heading, FullMode), heading + ": count", "count"}] = match[1]
+		}
 		for _, line := range lines[1:] {
 			values := gutter.Split(line, len(header))
+			title, _, _ := strings.Cut(values[0], ": ")
 			if header[len(header)-1] == "MODES" {
 				last := len(values) - 1
 				for mode := range strings.FieldsSeq(values[last]) {
-					cells[cell{mode, strings.Join(values[:last], ": ") + ": " + mode}] = "error"
+					cells[cell{mode, strings.Join(values[:last], ": ") + ": " + mode, title}] = "error"
 				}
 				continue
 			}
 			for i := 1; i < len(values); i++ {
-				mode := header[i]
-				if strings.HasSuffix(header[0], brokerLogHeading) {
-					mode = withBrokerLog.name // the table lists only the scenarios that this mode has graded
-				} else if !slices.Contains(Modes(), mode) {
-					mode = FullMode // a deadline is the same in all modes
-				}
-				cells[cell{mode, header[0] + ": " + values[0] + ": " + header[i]}] = values[i]
+				cells[cell{modeOfColumn(heading, header[i]), heading + ": " + values[0] + ": " + header[i], title}] = values[i]
 			}
 		}
 	}

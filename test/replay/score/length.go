@@ -59,7 +59,8 @@ func measureAnswers(t *testing.T, scenario, output string) {
 	}
 }
 
-func checkAnswerLengths(t *testing.T) {
+// CheckAnswerLengths checks the median length of the answers that replays have written as transcripts since the last call.
+func CheckAnswerLengths(t *testing.T) {
 	words := slices.Sorted(slices.Values(answerLengths.words))
 	if len(words) > 0 {
 		median := words[len(words)/2]

@@ -2,7 +2,6 @@ package score
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,16 +11,18 @@ import (
 
 // This file compares the replays of one recording with different inputs.
 
+const restartsMode = "restarts"
+
 // variants are the full mode with one difference each. They are not on the board.
 var variants = []mode{
 	{name: "noHeaders", level: "full", withoutHeaders: true},
 	{name: "noLag", level: "full", withoutLag: true},
 	{name: "lateStart", level: "full", startsLate: true},
-	{name: "restarts", level: "full", restarts: true},
+	{name: restartsMode, level: "full", restarts: true},
 	{name: "noise", level: "full", addsNoise: true},
 }
 
-// PropertyModes returns the names of the modes that Violations compares.
+// PropertyModes returns the names of the modes that the properties compare.
 func PropertyModes() (names []string) {
 	for _, c := range comparisons {
 		names = append(names, c.mode, c.other)
@@ -33,7 +34,7 @@ func PropertyModes() (names []string) {
 // comparisons lists the modes that may assert nothing that another mode does not.
 var comparisons = []struct{ mode, other string }{
 	{FullMode, withBrokerLog.name}, {"offsetsTopic", FullMode}, {"polling", FullMode}, {"polling", "offsetsTopic"},
-	{"noHeaders", FullMode}, {"noLag", FullMode}, {"lateStart", FullMode}, {"restarts", FullMode},
+	{"noHeaders", FullMode}, {"noLag", FullMode}, {"lateStart", FullMode}, {restartsMode, FullMode},
 	{"noise", FullMode}, {FullMode, "noise"},
 }
 
@@ -81,7 +82,7 @@ func (b Board) omitReconnects(r *simcluster.Recording) {
 	}
 	for _, grades := range b {
 		for name, g := range grades {
-			g.samples = slices.DeleteFunc(slices.Clone(g.samples), isReconnecting)
+			g.samples = slices.DeleteFunc(g.samples, isReconnecting)
 			grades[name] = g
 		}
 	}
@@ -91,16 +92,20 @@ func (b Board) omitReconnects(r *simcluster.Recording) {
 // input can replace a finding with a more specific one, so only findings of the same kind are compared, unless sameInput is set.
 func exceeds(samples, others []sample, sameInput bool) map[string]time.Time {
 	found := make(map[string]time.Time)
+	var otherAssertions []map[string][]string
+	for _, s := range others {
+		otherAssertions = append(otherAssertions, s.diagnosis.assertions())
+	}
 	for _, s := range samples {
 		for len(others) > 0 && s.at.Sub(others[0].at) > skew {
-			others = others[1:]
+			others, otherAssertions = others[1:], otherAssertions[1:]
 		}
 		for kind, said := range s.diagnosis.assertions() {
 			var known []string
 			isComparable := false
 			for i := 0; i < len(others) && others[i].at.Sub(s.at) <= skew; i++ {
-				known = append(known, others[i].diagnosis.assertions()[kind]...)
-				_, hasKind := others[i].diagnosis.assertions()[kind]
+				saidThere, hasKind := otherAssertions[i][kind]
+				known = append(known, saidThere...)
 				isComparable = isComparable || others[i].at.Sub(s.at).Abs() < sampleInterval && (hasKind || sameInput)
 			}
 			for _, one := range said {
@@ -113,23 +118,48 @@ func exceeds(samples, others []sample, sameInput bool) map[string]time.Time {
 	return found
 }
 
-// Violations describes each false assertion, and each assertion that a mode makes with less input or more noise than another
-// mode that does not make it.
-func (b Board) Violations() (all []string) {
+// Violation is a false assertion, or an assertion that a mode makes with less input or more noise than another mode that does not make it.
+type Violation struct {
+	// Row is the scenario, or the broker, topic or cluster that the assertion is about.
+	Row string
+	// Modes holds the mode that makes the assertion. For a difference between two modes, the other one follows.
+	Modes     []string
+	Assertion string
+	// Details describes the first occurrence. Unlike the other fields, it varies between replays.
+	Details string
+}
+
+// Key identifies the violation among the replays of its recording.
+func (v Violation) Key() string {
+	return fmt.Sprintf("%s: %s: %s", v.Row, strings.Join(v.Modes, modeSeparator), v.Assertion)
+}
+
+const modeSeparator = ", but not "
+
+// ParseViolation returns the violation that has the given Key, without its details.
+func ParseViolation(key string) (Violation, error) {
+	parts := strings.SplitN(key, ": ", 3)
+	if len(parts) < 3 {
+		return Violation{}, fmt.Errorf("%q does not have the form ROW: MODES: ASSERTION", key)
+	}
+	return Violation{Row: parts[0], Modes: strings.Split(parts[1], modeSeparator), Assertion: parts[2]}, nil
+}
+
+// violations returns the violations in the order of their keys.
+func (b Board) violations() (all []Violation) {
 	for id, grades := range b {
 		for name, g := range grades {
 			for _, kind := range g.falseAssertions {
-				all = append(all, fmt.Sprintf("%s: %s: %s: %s", id, name, kind, g.errors[kind]))
+				all = append(all, Violation{id, []string{name}, kind, g.errors[kind]})
 			}
 		}
 		for _, c := range comparisons {
-			found := exceeds(grades[c.mode].samples, grades[c.other].samples, c.mode == "noise" || c.other == "noise")
-			for _, key := range slices.Sorted(maps.Keys(found)) {
-				after := found[key].Sub(grades[c.mode].origin).Round(time.Second)
-				all = append(all, fmt.Sprintf("%s: %s, but not %s: %s: after %v", id, c.mode, c.other, key, after))
+			for assertion, at := range exceeds(grades[c.mode].samples, grades[c.other].samples, c.mode == "noise" || c.other == "noise") {
+				after := at.Sub(grades[c.mode].origin).Round(time.Second)
+				all = append(all, Violation{id, []string{c.mode, c.other}, assertion, fmt.Sprint("after ", after)})
 			}
 		}
 	}
-	slices.SortFunc(all, strings.Compare)
+	slices.SortFunc(all, func(a, b Violation) int { return strings.Compare(a.Key(), b.Key()) })
 	return all
 }

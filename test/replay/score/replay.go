@@ -39,8 +39,10 @@ type mode struct {
 	readsClientLogs bool
 	// hasPeers is set for peerModes, and diesWithBroker if a sidecar is down whenever its broker is.
 	hasPeers, diesWithBroker bool
+	// restarts is set if the sidecar is restarted when the manifest says so.
+	restarts bool
 	// The remaining fields make the variants.
-	withoutHeaders, withoutLag, startsLate, restarts, addsNoise bool
+	withoutHeaders, withoutLag, startsLate, addsNoise bool
 }
 
 // watchesByPolling reports whether a running sidecar polls the cluster metadata.
@@ -423,7 +425,7 @@ func (m *replay) sample(t *testing.T, client *http.Client, id string, o *observa
 		}
 	}
 	if outline != "" && (outline != o.outline || time.Since(o.detailedAt) >= m.detailInterval) {
-		var g group
+		var g struct{ Diagnosis diagnosis }
 		get(t, client, "/v1/groups/"+url.PathEscape(id), &g)
 		listed, o.detailedAt = g.Diagnosis, time.Now()
 	}

@@ -2,9 +2,6 @@ package alertmanager
 
 import (
 	"encoding/json"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -26,18 +23,4 @@ func Decode(t testing.TB, body []byte) []Alert {
 	var notification struct{ Alerts []Alert }
 	assert.NoError(t, json.Unmarshal(body, &notification), "%s", body)
 	return notification.Alerts
-}
-
-// Receive serves a webhook on the loopback interface until the test ends, and returns its URL. It passes each complete
-// request body to handle, possibly concurrently.
-func Receive(t testing.TB, handle func(body []byte)) string {
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
-		body, err := io.ReadAll(req.Body)
-		if err != nil {
-			return // the sender was killed
-		}
-		handle(body)
-	}))
-	t.Cleanup(server.Close)
-	return server.URL
 }

@@ -5,9 +5,7 @@ package access
 import (
 	"encoding/json"
 	"errors"
-	"net/http"
-	"net/http/httptest"
-	"sync/atomic"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -15,6 +13,7 @@ import (
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // TestBootstrapBrokerDown restarts kraftside while its only bootstrap broker is down. It must report that broker.
@@ -29,28 +28,26 @@ func TestBootstrapBrokerDown(t *testing.T) {
 		}
 		s := startSidecar(t, arguments[level]...)
 		s.awaitReady(t)
-		s.stop(t)
+		s.Stop(t)
 	}
 	require.NoError(t, w.KillBroker(1))
 	for _, args := range arguments {
-		var reported atomic.Bool
-		webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		outages := testbed.NewInbox(t, func(_ string, body []byte) []string {
 			var m struct{ Kind, Broker string }
-			if json.NewDecoder(r.Body).Decode(&m) == nil && m.Kind == "brokerDown" && m.Broker == "1" {
-				reported.Store(true)
+			if json.Unmarshal(body, &m) == nil && m.Kind == "brokerDown" {
+				return []string{m.Broker}
 			}
-		}))
-		t.Cleanup(webhook.Close)
-		t.Setenv("KRAFTSIDE_NOTIFY_WEBHOOK_URL", webhook.URL)
-		s := startSidecar(t, append(args, "--notify.for", "1s")...)
+			return nil
+		})
+		s := startNotifying(t, outages.URL, append(args, "--notify.for", "1s")...)
 		await.Until(t, "brokerDown is sent", func() error {
-			if !reported.Load() {
-				return errors.New(s.Log())
+			if !slices.Contains(outages.All(), "1") {
+				return errors.New(s.Process.Log())
 			}
 			return nil
 		})
 		s.awaitReady(t) // which needs the other broker at every level
-		require.Contains(t, s.Log(), w.SecuredBootstrap()[1], "the fallback keeps the listener")
-		s.stop(t)
+		require.Contains(t, s.Process.Log(), w.SecuredBootstrap()[1], "the fallback keeps the listener")
+		s.Stop(t)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -26,7 +27,7 @@ func TestOpenByDefault(t *testing.T) {
 		Properties: map[string]string{"allow.everyone.if.no.acl.found": "true", "auto.create.topics.enable": "true"},
 	})
 	w.createTopic(t, "orders", 1)
-	w.allow(t, "application", kadm.NewACLs().Topics("orders").Groups("private").Operations(kadm.OpRead))
+	w.Grant(t, testbed.Allow("application", kadm.OpRead).Topics("orders").Groups("private"))
 	for _, group := range []string{"healthy-classic", "private"} {
 		w.join(t, group, "orders").awaitPartitions(t, 1)
 	}
@@ -42,7 +43,7 @@ func TestOpenByDefault(t *testing.T) {
 		var status api.Status
 		await.Until(t, "the diagnosis distinguishes the hidden topic from the missing topic", func() error {
 			var orphan explanation
-			if err := s.decode(t, &orphan, "explain", "orphan"); err != nil {
+			if err := s.Decode(t, &orphan, "explain", "orphan"); err != nil {
 				return err
 			}
 			status = *s.awaitReady(t)
@@ -55,27 +56,27 @@ func TestOpenByDefault(t *testing.T) {
 		require.Contains(t, status.Access.Notes[0], "first ACL locks out")
 		require.Contains(t, status.Health.Partial, "lower bounds")
 		var healthy explanation
-		require.NoError(t, s.decode(t, &healthy, "explain", "healthy-classic"))
+		require.NoError(t, s.Decode(t, &healthy, "explain", "healthy-classic"))
 		require.False(t, hasFinding(healthy.Diagnosis, "topicMissing"), "%+v", healthy.Diagnosis)
 		require.Contains(t, strings.Join(healthy.Diagnosis.Unchecked, "\n"), "DESCRIBE on them: orders")
 		if source == "poll" {
-			_, err := s.text(t, "explain", "never-listed")
+			_, err := s.Text(t, "explain", "never-listed")
 			require.ErrorContains(t, err, "that kraftside may describe")
 		}
-		text, err := s.text(t, "status")
+		text, err := s.Text(t, "status")
 		require.NoError(t, err)
 		t.Logf("status with offsets.source=%s:\n%s", source, text)
-		s.stop(t)
+		s.Stop(t)
 	}
 
 	for group, isMissing := range map[string]bool{"healthy-classic": false, "orphan": true} {
-		out, _, err := kraftside(t, append([]string{"explain", group, "-o", "json"}, w.connection(polling)...)...)
+		out, _, err := testbed.Answer(t, append([]string{"explain", group, "-o", "json"}, w.connection(polling)...)...)
 		require.NoError(t, err)
 		var e explanation
 		require.NoError(t, json.Unmarshal([]byte(out), &e))
 		require.Equal(t, isMissing, hasFinding(e.Diagnosis, "topicMissing"), "one-shot: %s", out)
 	}
-	text, _, err := kraftside(t, append([]string{"config", "check", "--connect", "--metadata.source", "poll"}, w.connection(polling)...)...)
+	text, _, err := testbed.Answer(t, append([]string{"config", "check", "--connect", "--metadata.source", "poll"}, w.connection(polling)...)...)
 	require.NoError(t, err)
 	require.NotContains(t, text, "all topics")
 	require.Contains(t, text, "lists and counts omit any topics")
@@ -92,7 +93,7 @@ func TestWithoutACLs(t *testing.T) {
 	w.createTopic(t, "orders", 1)
 	w.join(t, "billing", "orders").awaitPartitions(t, 1)
 	run := func(command string) (string, error) {
-		out, _, err := kraftside(t, append(strings.Fields(command), w.connection(polling)...)...)
+		out, _, err := testbed.Answer(t, append(strings.Fields(command), w.connection(polling)...)...)
 		return out, err
 	}
 	out, err := run("status")
@@ -104,7 +105,7 @@ func TestWithoutACLs(t *testing.T) {
 	_, err = run("whatif --add-partitions orders=2")
 	require.ErrorContains(t, err, "or ACLs hide it")
 
-	w.allow(t, polling, kadm.NewACLs().Topics("*").Groups("*").Operations(kadm.OpDescribe))
+	w.Grant(t, testbed.Allow(polling, kadm.OpDescribe).Topics("*").Groups("*"))
 	await.Until(t, "the prediction is complete", func() error {
 		out, err = run("whatif --restart-broker 1")
 		return err

@@ -18,6 +18,7 @@ import (
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -74,7 +75,7 @@ func TestLevels(t *testing.T) {
 			fmt.Fprintf(&table, "\n| %s |", group)
 			for _, level := range levels {
 				fmt.Fprintf(&table, " %s |", checkIncident(t, sidecars[level], level, group))
-				text, err := sidecars[level].text(t, "explain", group)
+				text, err := sidecars[level].Text(t, "explain", group)
 				require.NoError(t, err)
 				fmt.Fprintf(&transcript, "=== %s: explain %s\n%s\n", level, group, text)
 			}
@@ -96,13 +97,13 @@ func TestLevels(t *testing.T) {
 	requireEqualHashes(t, sidecars[full], sidecars[offsetsTopic])
 	for _, level := range levels {
 		for _, command := range []string{"status", "groups", "history -o wide", "topics", "whatif --restart-broker 1"} {
-			text, err := sidecars[level].text(t, strings.Fields(command)...)
+			text, err := sidecars[level].Text(t, strings.Fields(command)...)
 			requireAnswer(t, text, err)
 			assert.NotRegexp(t, polledOffset, text, "%s at level %s", command, level)
 			fmt.Fprintf(&transcript, "=== %s: %s\n%s\n", level, command, text)
 		}
 		for _, command := range []string{"status", "groups", "explain poison", "whatif --add-partitions growth=9"} {
-			text, notes, err := kraftside(t, append(strings.Fields(command), w.connection(level)...)...)
+			text, notes, err := testbed.Answer(t, append(strings.Fields(command), w.connection(level)...)...)
 			requireAnswer(t, text, err)
 			assert.Contains(t, notes, "a single look cannot")
 			if strings.HasPrefix(command, "whatif") {
@@ -110,12 +111,12 @@ func TestLevels(t *testing.T) {
 			}
 			fmt.Fprintf(&transcript, "=== %s, one-shot: %s\n%s%s\n", level, command, text, notes)
 		}
-		text, _, err := kraftside(t, append([]string{"config", "check", "--connect"}, w.connection(level)...)...)
+		text, _, err := testbed.Answer(t, append([]string{"config", "check", "--connect"}, w.connection(level)...)...)
 		require.NoError(t, err)
 		fmt.Fprintf(&transcript, "=== %s: config check --connect\n%s\n", level, text)
 	}
 	for _, s := range sidecars {
-		s.stop(t)
+		s.Stop(t)
 	}
 	w.changeLevels(t, stores[full], &transcript)
 }
@@ -182,11 +183,11 @@ func checkIncident(t *testing.T, s *sidecar, level, group string) (summary strin
 	var confidence string
 	await.Until(t, fmt.Sprintf("level %s reports the incident of %s", level, group), func() error {
 		var e explanation
-		if err := s.decode(t, &e, "explain", group); err != nil {
+		if err := s.Decode(t, &e, "explain", group); err != nil {
 			return err
 		}
 		if summary, confidence = want.in(&e); summary == "" {
-			text, _ := s.text(t, "explain", group) // only for the message
+			text, _ := s.Text(t, "explain", group) // only for the message
 			return fmt.Errorf("%s", text)
 		}
 		return nil
@@ -194,7 +195,7 @@ func checkIncident(t *testing.T, s *sidecar, level, group string) (summary strin
 	if level == polling || level == offsetsTopic && want.fromMetadata {
 		assert.Equal(t, "likely", confidence, "%s at level %s", group, level)
 	}
-	text, err := s.text(t, "explain", group, "--since", "1h", "-o", "json")
+	text, err := s.Text(t, "explain", group, "--since", "1h", "-o", "json")
 	require.NoError(t, err)
 	assert.NotRegexp(t, polledOffset, text)
 	assert.NotContains(t, text, `"drift"`)
@@ -260,7 +261,7 @@ func (w *world) changeLevels(t *testing.T, store string, transcript *strings.Bui
 		s.awaitReady(t)
 		var history string
 		await.Until(t, "the change of source is durable, and therefore in the history", func() (err error) {
-			if history, err = s.text(t, "history", "-o", "wide"); err == nil && !strings.Contains(history, "kraftside switched") {
+			if history, err = s.Text(t, "history", "-o", "wide"); err == nil && !strings.Contains(history, "kraftside switched") {
 				err = fmt.Errorf("%s", history)
 			}
 			return err
@@ -268,15 +269,15 @@ func (w *world) changeLevels(t *testing.T, store string, transcript *strings.Bui
 		fmt.Fprintf(transcript, "=== history after a change to level %s\n%s\n", level, history)
 		assert.Len(t, regexp.MustCompile(`metadata \d+\* +topic growth grew`).FindAllString(history, -1), 1, level)
 		var all struct{ Rebalances []api.Rebalance }
-		require.NoError(t, s.decode(t, &all, "explain", "growth", "--since", "1h"))
+		require.NoError(t, s.Decode(t, &all, "explain", "growth", "--since", "1h"))
 		grew := slices.DeleteFunc(all.Rebalances, func(r api.Rebalance) bool {
 			return !r.Settled || r.Causes[0].Field == nil || *r.Causes[0].Field != "partitions"
 		})
 		if assert.Len(t, grew, 1, level) {
 			assert.Equal(t, "certain", grew[0].Causes[0].Confidence, level)
 		}
-		assert.NotContains(t, s.Log(), "set aside")
-		s.stop(t)
+		assert.NotContains(t, s.Process.Log(), "set aside")
+		s.Stop(t)
 	}
 }
 

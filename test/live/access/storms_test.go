@@ -23,8 +23,8 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/storm"
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
-	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // These are the observers of TestStorms.
@@ -39,8 +39,7 @@ const healthy = "NO PROBLEM SEEN All brokers are up"
 
 // TestStorms runs applications that create a producer per message, and then a loop that creates topics. It waits for both warnings to end.
 func TestStorms(t *testing.T) {
-	kraftsidebin.Path(t) // compiling must not compete with Kafka
-	w := &world{Cluster: realkafka.Start(t, realkafka.Config{
+	w := &world{Cluster: testbed.Start(t, realkafka.Config{
 		Controllers: 1, Brokers: 1, JavaOptions: []string{"-Xmx512m"},
 		Properties: map[string]string{
 			"metadata.log.max.record.bytes.between.snapshots": "20971520", // Kafka's default
@@ -83,7 +82,7 @@ func TestStorms(t *testing.T) {
 	shows(standalone, "new producer IDs", "The topic is not known")
 	assert.NotContains(t, shows(withPollsOnly, healthy), "producer ID")
 	offline := func() (string, error) {
-		out, _, err := kraftside(t, "explain", "--cluster", "-o", "wide", "--metadata-dir", logDir)
+		out, _, err := testbed.Answer(t, "explain", "--cluster", "-o", "wide", "--metadata-dir", logDir)
 		return out, err
 	}
 	assert.NotContains(t, awaitOutput(t, "offline", offline, "new producer IDs", "Short-lived producers write to"), "orders")
@@ -94,14 +93,13 @@ func TestStorms(t *testing.T) {
 		t.Logf("%d producers wrote to %s", o.Offset, o.Topic)
 		assert.Positive(t, o.Offset, o.Topic)
 	})
-	observers[standalone].stop(t)
+	observers[standalone].Stop(t)
 	observers[standalone] = startSidecar(t, arguments[standalone]...)
 	shows(standalone, "new producer IDs")
 
-	acl := kadm.NewACLs().Topics("orders").Operations(kadm.OpWrite)
-	w.allow(t, "checkout", acl)
-	_, err = w.Admin().DeleteACLs(t.Context(), acl.AllowHosts("*"))
-	require.NoError(t, err)
+	acl := testbed.Allow("checkout", kadm.OpWrite).Topics("orders")
+	w.Grant(t, acl)
+	w.Revoke(t, acl)
 	for range 1500 {
 		var id [16]byte
 		_, _ = rand.Read(id[:]) // never fails
@@ -113,8 +111,8 @@ func TestStorms(t *testing.T) {
 		if name != withPollsOnly {
 			texts = append(texts, "User:checkout")
 		}
-		awaitOutput(t, name, func() (string, error) { return s.text(t, "status") }, texts...)
-		awaitOutput(t, name, func() (string, error) { return s.text(t, "explain", "--cluster", "-o", "wide") }, "named tmp-<uuid>")
+		awaitOutput(t, name, func() (string, error) { return s.Text(t, "status") }, texts...)
+		awaitOutput(t, name, func() (string, error) { return s.Text(t, "explain", "--cluster", "-o", "wide") }, "named tmp-<uuid>")
 	}
 	awaitOutput(t, "offline", offline, "named tmp-<uuid>")
 
@@ -125,7 +123,7 @@ func TestStorms(t *testing.T) {
 }
 
 func (s *sidecar) clusterReport(t *testing.T) (string, error) {
-	return s.text(t, "explain", "--cluster")
+	return s.Text(t, "explain", "--cluster")
 }
 
 // awaitOutput logs and returns the first output that has all the texts, ignoring line breaks.

@@ -19,9 +19,9 @@ import (
 
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
-	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
 	"github.com/kraftside/kraftside/test/harness/proxy"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 const (
@@ -46,8 +46,7 @@ type observed struct {
 
 // TestTraffic measures what each level costs the cluster, and checks it against the default budget.
 func TestTraffic(t *testing.T) {
-	kraftsidebin.Path(t)
-	c := realkafka.Start(t, realkafka.Config{
+	c := testbed.Start(t, realkafka.Config{
 		Version: jvm.Newest, Controllers: 1, Brokers: 3, JavaOptions: []string{"-Xmx512m"},
 		Properties: map[string]string{"offsets.topic.num.partitions": "50"},
 	})
@@ -86,7 +85,7 @@ func TestTraffic(t *testing.T) {
 }
 
 // observe starts a sidecar at the given level, with a proxy in front of every server.
-func observe(t *testing.T, c *realkafka.Cluster, level string) *observed {
+func observe(t *testing.T, c *testbed.Cluster, level string) *observed {
 	s := &observed{proxy: proxy.New(t)}
 	through := func(servers []string) (first string) {
 		for _, server := range slices.Backward(servers) {
@@ -110,7 +109,7 @@ func observe(t *testing.T, c *realkafka.Cluster, level string) *observed {
 }
 
 // keepCommitting makes each of the given number of memberless groups commit every commitInterval, until stop is called.
-func keepCommitting(t *testing.T, c *realkafka.Cluster, groups int) (stop func()) {
+func keepCommitting(t *testing.T, c *testbed.Cluster, groups int) (stop func()) {
 	const committers = 20
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -134,7 +133,7 @@ func keepCommitting(t *testing.T, c *realkafka.Cluster, groups int) (stop func()
 	}
 }
 
-func commit(ctx context.Context, c *realkafka.Cluster, group int) error {
+func commit(ctx context.Context, c *testbed.Cluster, group int) error {
 	var offsets kadm.Offsets
 	for p := range int32(trafficPartitions) {
 		offsets.AddOffset(fmt.Sprint("topic-", group%trafficTopics), p, 0, -1)

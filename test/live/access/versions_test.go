@@ -13,8 +13,8 @@ import (
 
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
-	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -43,10 +43,10 @@ func TestBootstrapOnly(t *testing.T) {
 				require.Equal(t, config.ZooKeeper, status.Access.ZooKeeper)
 				s.awaitLag(t, "billing-classic", 2)
 				t.Logf("level %s: ready after %.1f s, lag after %.1f s", level, ready.Seconds(), time.Since(began).Seconds())
-				s.stop(t)
+				s.Stop(t)
 
 				began = time.Now()
-				out, notes, err := kraftside(t, append([]string{"groups"}, w.connection(level)...)...)
+				out, notes, err := testbed.Answer(t, append([]string{"groups"}, w.connection(level)...)...)
 				require.NoError(t, err)
 				require.Contains(t, out, "billing-classic")
 				t.Logf("level %s: one-shot groups after %.1f s\n%s%s", level, time.Since(began).Seconds(), out, notes)
@@ -56,7 +56,7 @@ func TestBootstrapOnly(t *testing.T) {
 			s.awaitReady(t)
 			require.NoError(t, w.KillBroker(2))
 			await.Until(t, "the history shows the outage", func() error {
-				history, _ := s.text(t, "history") // partitions are unreadable for a moment
+				history, _ := s.Text(t, "history") // partitions are unreadable for a moment
 				if !outage.MatchString(history) {
 					return fmt.Errorf("%s", history)
 				}
@@ -93,8 +93,7 @@ func (s *sidecar) awaitLag(t *testing.T, group string, messages int64) {
 // TestFindsControllers checks that the full level needs no controller address if the controllers are reachable, and
 // that a cluster without groups is not mistaken for one that hides __consumer_offsets.
 func TestFindsControllers(t *testing.T) {
-	kraftsidebin.Path(t)
-	c := realkafka.Start(t, realkafka.Config{Version: jvm.Newest, Controllers: 1, Brokers: 1})
+	c := testbed.Start(t, realkafka.Config{Version: jvm.Newest, Controllers: 1, Brokers: 1})
 	status := startSidecar(t, "--bootstrap-server", c.Bootstrap()[0]).awaitReady(t)
 	require.Equal(t, &api.Access{Level: full, Missing: []api.Reason{}}, status.Access)
 	require.Equal(t, "quorum", *status.Metadata.Source)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // answer is what an observer must report about a fault.
@@ -130,10 +132,7 @@ func stopSecond(t *testing.T, _ *world, producers library, topic string) {
 }
 
 func denyWrites(t *testing.T, w *world, _ library, topic string) {
-	acl := kadm.NewACLs().Topics(topic).Operations(kadm.OpWrite).ResourcePatternType(kadm.ACLPatternLiteral)
-	results, err := w.Admin().DeleteACLs(t.Context(), acl.Allow("User:"+topic).AllowHosts("*"))
-	require.NoError(t, err)
-	require.Len(t, results[0].Deleted, 1)
+	w.Revoke(t, testbed.Allow(topic, kadm.OpWrite).Topics(topic))
 }
 
 // limitByteRate allows a tenth of the keyed load, half on each broker.

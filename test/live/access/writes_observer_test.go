@@ -5,22 +5,18 @@ package access
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"log"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -40,8 +36,7 @@ type observer struct {
 	current   []api.Finding
 	sightings []sighting
 
-	mu    sync.Mutex
-	pages []page
+	pages *testbed.Inbox[page]
 }
 
 type sighting struct {
@@ -60,65 +55,46 @@ func (w *world) startObserver(t *testing.T, name, logDir string) *observer {
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, file.Close()) })
 	o := &observer{name: name, log: log.New(file, "", log.Ltime|log.LUTC)}
-	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { o.receive(t, r.Body) }))
-	t.Cleanup(webhook.Close)
-	t.Setenv("KRAFTSIDE_NOTIFY_WEBHOOK_URL", webhook.URL)
+	o.pages = testbed.NewInbox(t, func(_ string, body []byte) []page { return o.decodePage(t, body) })
 	store := filepath.Join(logDir, name+"-store")
 	switch name {
 	case sidecars:
-		ports, err := realkafka.FreePorts(1)
-		require.NoError(t, err)
-		for _, id := range w.BrokerIDs() {
-			o.sidecar = startSidecar(t, "--node-id", fmt.Sprint(id), "--store.dir", fmt.Sprint(store, id), "--kafka.bootstrap", w.Address(id),
-				"--metadata.dir", w.LogDir(id), "--broker-log.files", w.ServerLog(id),
-				"--http.listen", fmt.Sprintf("127.0.0.%d:%d", id, ports[0]), "--peers.address", fmt.Sprintf("127.0.0.{id}:%d", ports[0]))
-		}
+		peers := w.StartSidecars(t, logDir, func(id int32, s *testbed.Sidecar) {
+			s.Store, s.Env = fmt.Sprint(store, id), []string{"KRAFTSIDE_NOTIFY_WEBHOOK_URL=" + o.pages.URL}
+			s.Flags = append(s.Flags, "--metadata.dir", w.LogDir(id), "--broker-log.files", w.ServerLog(id))
+		})
+		o.sidecar = &sidecar{peers[slices.Max(w.BrokerIDs())]}
 	case full:
-		o.sidecar = startSidecar(t, append(w.connection(name), "--store.dir", store, "--bootstrap-controller", w.SecuredControllerBootstrap()[0])...)
+		o.sidecar = startNotifying(t, o.pages.URL, append(w.connection(name), "--store.dir", store, "--bootstrap-controller", w.SecuredControllerBootstrap()[0])...)
 	default:
-		o.sidecar = startSidecar(t, append(w.connection(name), "--store.dir", store)...)
+		o.sidecar = startNotifying(t, o.pages.URL, append(w.connection(name), "--store.dir", store)...)
 	}
 	if status := o.awaitReady(t); name == offsetsTopic || name == polling {
 		require.Equal(t, name, status.Access.Level)
 	}
-	address, err := o.Address()
-	require.NoError(t, err)
-	t.Logf("%s: http://%s", name, address)
+	t.Logf("%s: %s", name, o.URL())
 	return o
 }
 
-func (o *observer) receive(t *testing.T, r io.Reader) {
-	body, err := io.ReadAll(r)
-	assert.NoError(t, err)
+func (o *observer) decodePage(t *testing.T, body []byte) []page {
 	p := page{at: time.Now()}
 	assert.NoError(t, json.Unmarshal(body, &p))
 	o.log.Printf("PAGE %s", body)
 	if p.Kind == machineKind {
-		return
+		return nil
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.pages = append(o.pages, p)
+	return []page{p}
 }
 
 // received returns the messages with a status that name a case's topics. The empty name matches all messages.
 func (o *observer) received(status, name string) []page {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(o.pages), func(p page) bool {
-		return p.Status != status || !strings.Contains(p.Topic+" "+p.Summary, name)
-	})
+	return o.pages.Matching(func(p page) bool { return p.Status == status && strings.Contains(p.Topic+" "+p.Summary, name) })
 }
 
 // poll records the observer's current findings.
 func (o *observer) poll(t *testing.T) {
-	address, err := o.Address()
+	status, err := testbed.Query[api.Status](o.Sidecar, "/v1/status")
 	require.NoError(t, err)
-	response, err := http.Get("http://" + address + "/v1/status")
-	require.NoError(t, err)
-	defer response.Body.Close()
-	var status api.Status
-	require.NoError(t, json.NewDecoder(response.Body).Decode(&status))
 	status.Findings = slices.DeleteFunc(status.Findings, func(f api.Finding) bool { return f.Kind == machineKind })
 	for _, f := range status.Findings {
 		if !slices.ContainsFunc(o.current, func(old api.Finding) bool { return identity(old) == identity(f) }) {
@@ -137,7 +113,7 @@ func (o *observer) poll(t *testing.T) {
 // show logs the output of commands.
 func (o *observer) show(t *testing.T, commands ...string) {
 	for _, command := range commands {
-		out, err := o.text(t, strings.Fields(command)...)
+		out, err := o.Text(t, strings.Fields(command)...)
 		assert.NoError(t, err)
 		o.log.Printf("$ kraftside %s\n%s", command, out)
 	}

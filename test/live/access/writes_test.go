@@ -6,8 +6,6 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +18,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/harness/kafkatools"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -70,10 +69,7 @@ func TestWrites(t *testing.T) {
 }
 
 func startWriteTrial(t *testing.T) *writeTrial {
-	logDir, err := filepath.Abs("../../../bin/writes/" + time.Now().UTC().Format("0102-150405"))
-	require.NoError(t, err)
-	require.NoError(t, os.MkdirAll(logDir, 0o755))
-	t.Logf("the transcripts are in %s", logDir)
+	logDir := testbed.ResultDir(t, "writes")
 	w := &writeTrial{began: make(map[string]time.Time)}
 	w.cases = slices.DeleteFunc(slices.Clone(writeCases), func(c writeCase) bool { return strings.Contains(*omit, c.name) })
 	w.world = newWorld(t, realkafka.Config{Controllers: 1, Brokers: 2, Properties: map[string]string{
@@ -114,7 +110,7 @@ func (w *writeTrial) createTopics(t *testing.T, c *writeCase) {
 		results, err := w.Admin().AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{user})
 		require.NoError(t, err)
 		require.NoError(t, results.Error())
-		w.allow(t, topic, kadm.NewACLs().Topics(topic).Operations(kadm.OpWrite, kadm.OpDescribe))
+		w.Grant(t, testbed.Allow(topic, kadm.OpWrite, kadm.OpDescribe).Topics(topic))
 	}
 }
 
@@ -243,7 +239,7 @@ func (w *writeTrial) repair(t *testing.T) {
 // slow every producer, because a broker limits each delay, and so lets large requests exceed the quota.
 func (o *observer) printedCommands(t *testing.T, c *writeCase) (commands []string) {
 	for _, topic := range c.topics() {
-		out, err := o.text(t, "explain", "--topic", topic)
+		out, err := o.Text(t, "explain", "--topic", topic)
 		require.NoError(t, err)
 		if strings.HasPrefix(out, "NO PROBLEM SEEN") || strings.HasPrefix(out, "INFO") {
 			continue

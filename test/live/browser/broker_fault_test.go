@@ -19,6 +19,7 @@ import (
 	"github.com/kraftside/kraftside/test/harness/alertmanager"
 	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // BenchmarkBrokerFault kills a real broker while applications run, checks the web UI, and saves its pages in bin/gallery. It also
@@ -65,7 +66,7 @@ func startAlertmanager(t testing.TB) string {
 	return alertmanager.Start(t, alertmanager.Config{
 		Address:       fmt.Sprintf("127.0.0.1:%d", ports[0]),
 		Log:           filepath.Join(t.TempDir(), "alertmanager.log"),
-		Receiver:      alertmanager.Receive(t, func([]byte) {}),
+		Receiver:      testbed.NewInbox(t, func(string, []byte) []any { return nil }).URL,
 		GroupBy:       []string{"alertname"},
 		GroupInterval: time.Minute,
 	})

@@ -3,7 +3,6 @@
 package notifications
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,12 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/test/harness/alertmanager"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // startAlertmanager starts an Alertmanager that forwards each change of each alert to receiver without delay or
 // grouping, and returns its base URL, which contains the secret.
 func startAlertmanager(t *testing.T, logDir, receiver string) string {
-	address := fmt.Sprintf("127.0.0.1:%d", freePort(t))
+	address := testbed.FreeAddress(t)
 	return startReplica(t, filepath.Join(logDir, "alertmanager.log"), receiver, address, time.Second)
 }
 

@@ -5,7 +5,6 @@ package notifications
 import (
 	"errors"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -20,6 +19,7 @@ import (
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/launch"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -42,11 +42,11 @@ func TestNewerRecords(t *testing.T) {
 	s.awaitDiagnosis(injectedAt, true)
 	s.writeGroupRecord([]byte{0, 0, 0})
 	for _, c := range s.sidecars {
-		_, err := launch.Get(c.url + "/readyz")
+		_, err := launch.Get(c.URL() + "/readyz")
 		assert.ErrorContains(t, err, "a record of the metadata log was rejected")
-		metrics, _ := launch.Get(c.url + "/metrics")
+		metrics, _ := launch.Get(c.URL() + "/metrics")
 		assert.Regexp(t, `kraftside_metadata_problem\{[^}]*kind="refused"[^}]*\} 1`, string(metrics))
-		status := c.awaitStatus(t, switchedToPolling) // the history lists the switch shortly after the first poll
+		status := awaitStatus(t, c, switchedToPolling) // the history lists the switch shortly after the first poll
 		assert.Contains(t, status, "the metadata is polled")
 		assert.Contains(t, status, "kraftside polls 1 group with records from a newer Kafka version")
 		assert.Equal(t, 1, strings.Count(status, switchedToPolling), status)
@@ -54,8 +54,8 @@ func TestNewerRecords(t *testing.T) {
 
 	time.Sleep(30 * time.Second) // see poisonGroups
 	poisonedAt := s.poison()
-	s.sidecars[standbyBroker].kill(t)
-	s.sidecars[standbyBroker].start(t)
+	s.sidecars[standbyBroker].Kill(t)
+	s.sidecars[standbyBroker].Start(t)
 	s.awaitDiagnosis(time.Now(), true)
 	s.expectFiring(poisonAlert, poisonedAt.Add(7*time.Minute), failingBroker)
 
@@ -73,10 +73,10 @@ func TestNewerRecords(t *testing.T) {
 	s.writeGroupRecord(nil)
 	for _, id := range s.BrokerIDs() {
 		c := s.sidecars[id]
-		c.kill(t)
-		c.flags[slices.Index(c.flags, "--metadata.dir")+1] = s.LogDir(id)
-		c.start(t)
-		c.awaitReady(t)
+		c.Kill(t)
+		c.Flags[slices.Index(c.Flags, "--metadata.dir")+1] = s.LogDir(id)
+		c.Start(t)
+		c.AwaitReady(t)
 	}
 	curedAt := time.Now()
 	close(s.cure)
@@ -87,7 +87,7 @@ func TestNewerRecords(t *testing.T) {
 	assert.Subset(t, laterChanges, polledChanges)
 	assert.Subset(t, laterRebalances, rebalances)
 	assert.Equal(t, laterChanges, slices.Compact(slices.Clone(laterChanges)), "no change is listed twice")
-	logf(t, "changes:\n%s", strings.Join(laterChanges, "\n"))
+	testbed.Logf(t, "changes:\n%s", strings.Join(laterChanges, "\n"))
 	for _, r := range s.receivers() {
 		counts, repeats := r.count()
 		assert.Equal(t, map[string]int{
@@ -102,11 +102,12 @@ func TestNewerRecords(t *testing.T) {
 const switchedToPolling = "switched from the metadata log"
 
 // awaitStatus waits until the output of the status command contains text, and returns that output as one line.
-func (c *sidecar) awaitStatus(t *testing.T, text string) (status string) {
+func awaitStatus(t *testing.T, c *testbed.Sidecar, text string) (status string) {
 	await.Until(t, "status says "+text, func() error {
-		out, _ := exec.Command(c.binary, "status", "--server", c.url).CombinedOutput() // the text is checked
-		if status = strings.Join(strings.Fields(string(out)), " "); !strings.Contains(status, text) {
-			return errors.New(string(out))
+		stdout, stderr, _ := testbed.Run(t, "status", "--server", c.URL()) // the text is checked
+		out := stdout + stderr
+		if status = strings.Join(strings.Fields(out), " "); !strings.Contains(status, text) {
+			return errors.New(out)
 		}
 		return nil
 	})
@@ -118,8 +119,8 @@ func (s *scenario) awaitDiagnosis(since time.Time, isPolled bool) {
 	for id, c := range s.sidecars {
 		await.Until(s.t, fmt.Sprintf("sidecar %d diagnoses the group", id), func() error {
 			time.Sleep(200 * time.Millisecond) // limits the load on the sidecars
-			status, statusErr := query[api.Status](c, "/v1/status")
-			list, err := query[api.Groups[*api.Group]](c, "/v1/groups")
+			status, statusErr := testbed.Query[api.Status](c, "/v1/status")
+			list, err := testbed.Query[api.Groups[*api.Group]](c, "/v1/groups")
 			switch {
 			case errors.Join(statusErr, err) != nil:
 				return errors.Join(statusErr, err)
@@ -133,7 +134,7 @@ func (s *scenario) awaitDiagnosis(since time.Time, isPolled bool) {
 			return nil
 		})
 	}
-	logf(s.t, "all sidecars diagnose the group after %v (polled: %t)", time.Since(since).Round(time.Second), isPolled)
+	testbed.Logf(s.t, "all sidecars diagnose the group after %v (polled: %t)", time.Since(since).Round(time.Second), isPolled)
 	assert.Less(s.t, time.Since(since), 30*time.Second)
 }
 
@@ -151,12 +152,12 @@ func (s *scenario) writeGroupRecord(value []byte) {
 
 // history returns the metadata changes and the IDs of the poisoned group's rebalances that one sidecar reports, sorted.
 func (s *scenario) history() (changes, rebalances []string) {
-	list, err := query[api.ChangeList](s.sidecars[standbyBroker], "/v1/changes?limit=1000")
+	list, err := testbed.Query[api.ChangeList](s.sidecars[standbyBroker], "/v1/changes?limit=1000")
 	require.NoError(s.t, err)
 	for _, c := range list.Changes {
 		changes = append(changes, fmt.Sprint(c.Timestamp, " ", c.Offset, " ", c.Changes[0].Summary))
 	}
-	group, err := query[api.Rebalances](s.sidecars[standbyBroker], "/v1/groups/"+poisonedGroup+"/rebalances")
+	group, err := testbed.Query[api.Rebalances](s.sidecars[standbyBroker], "/v1/groups/"+poisonedGroup+"/rebalances")
 	require.NoError(s.t, err)
 	for _, r := range group.Rebalances {
 		rebalances = append(rebalances, r.ID)

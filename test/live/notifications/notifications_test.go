@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -22,6 +21,7 @@ import (
 	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
 	"github.com/kraftside/kraftside/test/harness/launch"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -72,11 +72,11 @@ var wantCounts = map[string]int{
 
 // scenario is one run of TestNotifications.
 type scenario struct {
-	*realkafka.Cluster
+	*testbed.Cluster
 	t        *testing.T
 	logDir   string // holds the logs of the sidecars and Alertmanager, and is kept
 	client   *kgo.Client
-	sidecars map[int32]*sidecar // by broker ID
+	sidecars map[int32]*testbed.Sidecar // by broker ID
 	// alertmanager receives what Alertmanager forwards, and webhook what the sidecars send directly.
 	alertmanager, webhook *receiver
 	// cure is closed to let the consumers past the poison pill.
@@ -91,7 +91,7 @@ func TestNotifications(t *testing.T) {
 	s.startAffectedGroups()
 
 	s.deploy()
-	require.Empty(t, s.webhook.all(), "the sidecar must be killed before it reports the deployment")
+	require.Empty(t, s.webhook.All(), "the sidecar must be killed before it reports the deployment")
 	s.crashSidecar(coordinators[deployedGroup])
 	s.expectFiring(deploymentAlert, time.Now().Add(3*time.Minute), coordinators[deployedGroup])
 
@@ -101,7 +101,7 @@ func TestNotifications(t *testing.T) {
 	s.crashSidecar(coordinators[poisonedGroup])
 	time.Sleep(quietPeriod)
 
-	logf(t, "killing broker %d", failingBroker)
+	testbed.Logf(t, "killing broker %d", failingBroker)
 	require.NoError(t, s.KillBroker(failingBroker))
 	s.awaitCoordinator(poisonedGroup, standbyBroker)
 	s.expectFiring(brokerAlert, time.Now().Add(90*time.Second), standbyBroker)
@@ -111,7 +111,7 @@ func TestNotifications(t *testing.T) {
 
 	require.Equal(t, 1, s.countMembers(poisonedGroup), "the stuck consumer must follow its coordinator, or the finding ends")
 
-	logf(t, "restarting broker %d", failingBroker)
+	testbed.Logf(t, "restarting broker %d", failingBroker)
 	restartedAt := time.Now()
 	require.NoError(t, s.StartBroker(failingBroker))
 	s.awaitCoordinator(poisonedGroup, failingBroker)
@@ -119,7 +119,7 @@ func TestNotifications(t *testing.T) {
 	s.expectResolved(brokerAlert, restartedAt)
 	time.Sleep(time.Until(returnedAt.Add(quietPeriod)))
 
-	logf(t, "letting the consumers past the poison pill")
+	testbed.Logf(t, "letting the consumers past the poison pill")
 	curedAt := time.Now()
 	close(s.cure)
 	s.expectResolved(poisonAlert, curedAt)
@@ -136,10 +136,10 @@ func startScenario(t *testing.T, sourceFlags func(*scenario, int32) []string) *s
 	s := newScenario(t)
 	s.alertmanager, s.webhook = newReceiver(t, "Alertmanager's receiver", decodeAlertmanager), newReceiver(t, "the webhook", decodeWebhook)
 	// Compile first, so that the compiler does not compete with Kafka.
-	binary, alertmanagerURL := kraftsidebin.Path(t), startAlertmanager(t, s.logDir, s.alertmanager.url)
+	binary, alertmanagerURL := kraftsidebin.Path(t), startAlertmanager(t, s.logDir, s.alertmanager.URL)
 	s.startCluster()
 	s.startSidecars([]string{binary, binary, binary}, sourceFlags, "KRAFTSIDE_NOTIFY_ALERTMANAGER_URL="+alertmanagerURL,
-		"KRAFTSIDE_NOTIFY_WEBHOOK_URL="+s.webhook.url+"/"+secret)
+		"KRAFTSIDE_NOTIFY_WEBHOOK_URL="+s.webhook.URL+"/"+secret)
 	for group, id := range coordinators {
 		s.awaitCoordinator(group, id)
 	}
@@ -149,23 +149,23 @@ func startScenario(t *testing.T, sourceFlags func(*scenario, int32) []string) *s
 func readsLogDir(s *scenario, id int32) []string { return []string{"--metadata.dir", s.LogDir(id)} }
 
 func newScenario(t *testing.T) *scenario {
-	s := &scenario{t: t, logDir: "../../../bin/notifications", cure: make(chan struct{})}
-	s.logDir = s.newLogDir(time.Now().UTC().Format("0102-150405"))
-	t.Logf("the logs of the sidecars and Alertmanager are in %s", s.logDir)
-	return s
+	return &scenario{t: t, logDir: testbed.ResultDir(t, "notifications"), cure: make(chan struct{})}
 }
 
-// newLogDir creates a subdirectory of logDir.
-func (s *scenario) newLogDir(name string) string {
-	dir, err := filepath.Abs(filepath.Join(s.logDir, name))
-	require.NoError(s.t, err)
-	require.NoError(s.t, os.MkdirAll(dir, 0o755))
-	return dir
+// startSidecars starts one sidecar per broker, each with its own binary and with env as its environment. The link in a message
+// identifies its sender.
+func (s *scenario) startSidecars(binaries []string, sourceFlags func(*scenario, int32) []string, env ...string) {
+	s.sidecars = s.StartSidecars(s.t, s.logDir, func(id int32, c *testbed.Sidecar) {
+		c.Binary, c.Env = binaries[slices.Index(s.BrokerIDs(), id)], env
+		c.Flags = append(c.Flags, "--cluster-name", clusterName,
+			"--notify.for", notifyFor.String(), "--notify.pause", notifyPause.String(), "--notify.ui-url", c.URL())
+		c.Flags = append(c.Flags, sourceFlags(s, id)...)
+	})
 }
 
 // startCluster starts Kafka with its topics and their producer.
 func (s *scenario) startCluster() {
-	s.Cluster = realkafka.Start(s.t, realkafka.Config{Controllers: 1, Properties: map[string]string{
+	s.Cluster = testbed.Start(s.t, realkafka.Config{Controllers: 1, Properties: map[string]string{
 		"auto.create.topics.enable":               "false",
 		"offsets.topic.num.partitions":            fmt.Sprint(offsetsPartitions),
 		"broker.session.timeout.ms":               "9000",
@@ -193,7 +193,7 @@ func (s *scenario) poisonGroups() time.Time {
 func (s *scenario) poison() time.Time {
 	pill := &kgo.Record{Topic: poisonedTopic, Value: []byte(poison)}
 	require.NoError(s.t, s.client.ProduceSync(await.Context(s.t), pill).FirstErr())
-	logf(s.t, "produced a poison pill at offset %d", pill.Offset)
+	testbed.Logf(s.t, "produced a poison pill at offset %d", pill.Offset)
 	return time.Now()
 }
 
@@ -208,7 +208,7 @@ func (s *scenario) startAffectedGroups() {
 			require.NoError(s.t, s.joinIdle(group, topics[idleTopic].ID), group)
 		}
 	}
-	logf(s.t, "started %d groups that depend on broker %d", affectedGroups, failingBroker)
+	testbed.Logf(s.t, "started %d groups that depend on broker %d", affectedGroups, failingBroker)
 }
 
 // deploy starts three members, and replaces them one at a time. The old members do not leave the group, so each step
@@ -222,30 +222,30 @@ func (s *scenario) deploy() {
 	s.awaitMembers(deployedGroup, clients...)
 	for i := range clients {
 		time.Sleep(5 * time.Second) // every member commits between two steps
-		logf(s.t, "replacing %s", clients[i])
+		testbed.Logf(s.t, "replacing %s", clients[i])
 		kill[i]()
 		clients[i] = strings.Replace(clients[i], "v1", "v2", 1)
 		s.join(deployedGroup, clients[i], deployedTopic, kgo.ServerSideBalancer())
 		s.awaitMembers(deployedGroup, clients...)
 	}
 	await.Until(s.t, "the deployment has paused a partition for longer than notify.pause", func() error {
-		e, err := query[api.Explanation](s.sidecars[coordinators[deployedGroup]], "/v1/explanation?group="+deployedGroup)
+		e, err := testbed.Query[api.Explanation](s.sidecars[coordinators[deployedGroup]], "/v1/explanation?group="+deployedGroup)
 		if err == nil && (e.Episode == nil || e.Episode.Cost == nil || e.Episode.Cost.LongestMs <= notifyPause.Milliseconds()) {
 			err = fmt.Errorf("%+v", e.Words)
 		}
 		return err
 	})
-	logf(s.t, "the deployment is complete")
+	testbed.Logf(s.t, "the deployment is complete")
 }
 
 // crashSidecar kills a sidecar with SIGKILL, and restarts it with the same store after Kubernetes' initial backoff.
 func (s *scenario) crashSidecar(id int32) {
-	logf(s.t, "killing sidecar %d", id)
-	s.sidecars[id].kill(s.t)
+	testbed.Logf(s.t, "killing sidecar %d", id)
+	s.sidecars[id].Kill(s.t)
 	time.Sleep(10 * time.Second)
-	s.sidecars[id].start(s.t)
-	s.sidecars[id].awaitReady(s.t)
-	logf(s.t, "sidecar %d is ready again", id)
+	s.sidecars[id].Start(s.t)
+	s.sidecars[id].AwaitReady(s.t)
+	testbed.Logf(s.t, "sidecar %d is ready again", id)
 }
 
 func (s *scenario) awaitCoordinator(group string, id int32) {
@@ -257,7 +257,7 @@ func (s *scenario) awaitCoordinator(group string, id int32) {
 		}
 		return found.Err
 	})
-	logf(s.t, "broker %d coordinates group %s", id, group)
+	testbed.Logf(s.t, "broker %d coordinates group %s", id, group)
 }
 
 // countMembers returns the number of members in a classic group. It uses a new client, which has no failed
@@ -276,7 +276,7 @@ func (s *scenario) countMembers(group string) (members int) {
 func (s *scenario) awaitAffectedGroups() {
 	await.Until(s.t, "the outage affects every group that depends on the broker", func() error {
 		time.Sleep(time.Second) // limits the load on the sidecars
-		list, err := query[api.Groups[*api.Group]](s.sidecars[standbyBroker], "/v1/groups?limit=1000")
+		list, err := testbed.Query[api.Groups[*api.Group]](s.sidecars[standbyBroker], "/v1/groups?limit=1000")
 		affected := slices.DeleteFunc(list.Groups, func(g *api.Group) bool {
 			return g.Diagnosis == nil || !slices.ContainsFunc(g.Diagnosis.Findings, func(f api.Finding) bool {
 				return f.Kind == "partitionsOffline" && f.Severity == "critical"
@@ -287,30 +287,30 @@ func (s *scenario) awaitAffectedGroups() {
 		}
 		return err
 	})
-	logf(s.t, "%d groups have a critical finding about offline partitions", affectedGroups)
+	testbed.Logf(s.t, "%d groups have a critical finding about offline partitions", affectedGroups)
 }
 
 // replayLogs replaces every sidecar with a new one that has an empty store, and checks that nothing is sent.
 func (s *scenario) replayLogs() {
-	logf(s.t, "restarting all sidecars with empty stores")
+	testbed.Logf(s.t, "restarting all sidecars with empty stores")
 	for _, c := range s.sidecars {
-		c.kill(s.t)
-		require.NoError(s.t, os.RemoveAll(c.store))
+		c.Kill(s.t)
+		require.NoError(s.t, os.RemoveAll(c.Store))
 	}
 	began := time.Now()
 	for _, c := range s.sidecars {
-		c.start(s.t)
+		c.Start(s.t)
 	}
 	for _, c := range s.sidecars {
-		c.awaitReady(s.t)
+		c.AwaitReady(s.t)
 	}
 	time.Sleep(quietPeriod)
-	e, err := query[api.Explanation](s.sidecars[coordinators[deployedGroup]], "/v1/explanation?group="+deployedGroup)
+	e, err := testbed.Query[api.Explanation](s.sidecars[coordinators[deployedGroup]], "/v1/explanation?group="+deployedGroup)
 	if assert.NoError(s.t, err) {
 		assert.NotNil(s.t, e.Episode, "the new sidecar has replayed the deployment")
 	}
 	for _, r := range s.receivers() {
-		for _, m := range r.all() {
+		for _, m := range r.All() {
 			if m.receivedAt.After(began) && !s.isExpiry(r, m) {
 				s.t.Errorf("%s received %s %s after the stores were wiped", r.name, m.status, m.alert)
 			}
@@ -334,7 +334,7 @@ func (s *scenario) expect(r *receiver, a alert, status string, deadline time.Tim
 // expectFiring waits until both outputs have received an alert, and checks that the given sidecar sent it.
 func (s *scenario) expectFiring(a alert, deadline time.Time, sender int32) {
 	for _, r := range s.receivers() {
-		if m, ok := s.expect(r, a, firing, deadline); ok && assert.Contains(s.t, m.link, s.sidecars[sender].url, "the sender of %s", a) {
+		if m, ok := s.expect(r, a, firing, deadline); ok && assert.Contains(s.t, m.link, s.sidecars[sender].URL(), "the sender of %s", a) {
 			_, err := launch.Get(m.link)
 			assert.NoError(s.t, err, "the link of %s", a)
 		}
@@ -362,12 +362,12 @@ func (s *scenario) isExpiry(r *receiver, m message) bool {
 func (s *scenario) checkCounts() {
 	for _, r := range s.receivers() {
 		counts, repeats := r.count()
-		logf(s.t, "%s received %v, and %d repeats with the same ID", r.name, counts, repeats)
+		testbed.Logf(s.t, "%s received %v, and %d repeats with the same ID", r.name, counts, repeats)
 		if ended := r.find(deploymentAlert, resolved); len(ended) == 1 && s.isExpiry(r, ended[0]) {
 			delete(counts, resolved+" "+deploymentAlert.String())
 		}
 		assert.Equal(s.t, wantCounts, counts, r.name)
-		for _, m := range r.all() {
+		for _, m := range r.All() {
 			if ended := r.find(m.alert, resolved); m.status == firing && len(ended) > 0 && m.receivedAt.After(ended[0].receivedAt) {
 				s.t.Errorf("%s received %s again after its resolution", r.name, m.alert)
 			}
@@ -411,18 +411,13 @@ func (s *scenario) checkContent() {
 // checkLogs checks that no sidecar has panicked, or logged the URL of an output.
 func (s *scenario) checkLogs() {
 	for _, c := range s.sidecars {
-		log, err := os.ReadFile(c.log)
+		log, err := os.ReadFile(c.LogFile)
 		require.NoError(s.t, err)
-		require.NotEmpty(s.t, log, c.log)
-		for _, text := range []string{secret, s.webhook.url, "panic"} {
-			assert.False(s.t, strings.Contains(string(log), text), "%s contains %q", c.log, text)
+		require.NotEmpty(s.t, log, c.LogFile)
+		for _, text := range []string{secret, s.webhook.URL, "panic"} {
+			assert.False(s.t, strings.Contains(string(log), text), "%s contains %q", c.LogFile, text)
 		}
 	}
 }
 
 func clock(at time.Time) string { return at.UTC().Format(time.TimeOnly) }
-
-func logf(t *testing.T, format string, args ...any) {
-	t.Helper()
-	t.Logf("%s %s", clock(time.Now()), fmt.Sprintf(format, args...))
-}

@@ -5,15 +5,14 @@ package notifications
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/kraftside/kraftside/test/harness/alertmanager"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 const (
@@ -43,47 +42,37 @@ type message struct {
 
 // receiver is an HTTP server that records messages.
 type receiver struct {
-	name, url string
-
-	mu       sync.Mutex
-	messages []message
+	*testbed.Inbox[message]
+	name string
 }
 
 // newReceiver starts a receiver that converts each request body to messages with decode.
 func newReceiver(t *testing.T, name string, decode func(*testing.T, []byte) []message) *receiver {
-	r := &receiver{name: name}
-	r.url = alertmanager.Receive(t, func(body []byte) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
+	inbox := testbed.NewInbox(t, func(_ string, body []byte) (messages []message) {
 		for _, m := range decode(t, body) {
 			m.receivedAt = time.Now()
-			logf(t, "%s received %s %s (%s) %s\nsummary: %s\nevidence: %s\nremedy: %s\nlink: %s",
+			testbed.Logf(t, "%s received %s %s (%s) %s\nsummary: %s\nevidence: %s\nremedy: %s\nlink: %s",
 				name, m.status, m.alert, m.severity, m.id, m.summary, m.evidence, m.remedy, m.link)
 			if strings.Contains(m.group, "channel") {
 				m.group = mentionGroup // the test does not depend on how the name is escaped
 			}
-			r.messages = append(r.messages, m)
+			messages = append(messages, m)
 		}
+		return messages
 	})
-	return r
-}
-
-func (r *receiver) all() []message {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Clone(r.messages)
+	return &receiver{inbox, name}
 }
 
 // find returns the messages about an alert that have the given status, oldest first.
 func (r *receiver) find(a alert, status string) []message {
-	return slices.DeleteFunc(r.all(), func(m message) bool { return m.alert != a || m.status != status })
+	return r.Matching(func(m message) bool { return m.alert == a && m.status == status })
 }
 
 // count returns the number of messages by status and alert. A message that has the same status as the previous
 // message with its ID counts toward repeats instead.
 func (r *receiver) count() (counts map[string]int, repeats int) {
 	counts, lastStatus := map[string]int{}, map[string]string{}
-	for _, m := range r.all() {
+	for _, m := range r.All() {
 		if m.id != "" && lastStatus[m.id] == m.status {
 			repeats++
 			continue

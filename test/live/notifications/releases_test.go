@@ -5,7 +5,9 @@ package notifications
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +18,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -45,14 +48,14 @@ func TestMixedReleases(t *testing.T) {
 	assert.Contains(t, status(t, earlier, sets[0].sidecars[1]), "this sidecar runs an incompatible release")
 	time.Sleep(2 * notifyFor)
 	for _, set := range sets {
-		require.Empty(t, set.webhook.all(), "%s received a message about a healthy cluster", set.webhook.name)
+		require.Empty(t, set.webhook.All(), "%s received a message about a healthy cluster", set.webhook.name)
 	}
 
 	var outages []alert
 	for _, id := range []int32{3, 1} {
 		outage := alert{kind: "brokerDown", broker: fmt.Sprint(id)}
 		outages = append(outages, outage)
-		logf(t, "killing broker %d", id)
+		testbed.Logf(t, "killing broker %d", id)
 		require.NoError(t, s.KillBroker(id))
 		deadline := time.Now().Add(90 * time.Second)
 		for _, set := range sets {
@@ -65,7 +68,7 @@ func TestMixedReleases(t *testing.T) {
 		}
 		time.Sleep(quietPeriod)
 
-		logf(t, "restarting broker %d", id)
+		testbed.Logf(t, "restarting broker %d", id)
 		restartedAt := time.Now()
 		require.NoError(t, s.StartBroker(id))
 		for _, set := range sets {
@@ -82,17 +85,17 @@ func TestMixedReleases(t *testing.T) {
 }
 
 // status returns the output of a binary's status command for a sidecar, with single spaces.
-func status(t *testing.T, binary string, of *sidecar) string {
-	out, err := exec.Command(binary, "status", "--server", of.url).CombinedOutput()
+func status(t *testing.T, binary string, of *testbed.Sidecar) string {
+	out, err := exec.Command(binary, "status", "--server", of.URL()).CombinedOutput()
 	assert.Error(t, err, "the status must not claim to be complete")
-	logf(t, "status of %s:\n%s", of.url, out)
+	testbed.Logf(t, "status of %s:\n%s", of.URL(), out)
 	return strings.Join(strings.Fields(string(out)), " ")
 }
 
 // checkOnlyOutages checks that each outage has one ID and has ended as resolved, and that nothing else has paged.
 func (s *scenario) checkOnlyOutages(outages []alert) {
 	last := make(map[alert]message)
-	for _, m := range s.webhook.all() {
+	for _, m := range s.webhook.All() {
 		// The sidecar of the crashed broker loses its metadata log, and reports that if no peer has its release.
 		isBlindness := m.kind == "metadataUnavailable" && m.severity == "warning"
 		assert.True(s.t, isBlindness || slices.Contains(outages, m.alert), "%s received %s", s.webhook.name, m.alert)
@@ -110,8 +113,9 @@ func (s *scenario) checkOnlyOutages(outages []alert) {
 // withSidecars returns a copy of the scenario with its own webhook and sidecars. binaries has one element per broker.
 func (s *scenario) withSidecars(name string, binaries ...string) *scenario {
 	set := *s
-	set.logDir, set.webhook = s.newLogDir(name), newReceiver(s.t, "the webhook of "+name, decodeWebhook)
-	set.startSidecars(binaries, readsLogDir, "KRAFTSIDE_NOTIFY_WEBHOOK_URL="+set.webhook.url+"/"+secret)
+	set.logDir, set.webhook = filepath.Join(s.logDir, name), newReceiver(s.t, "the webhook of "+name, decodeWebhook)
+	require.NoError(s.t, os.Mkdir(set.logDir, 0o755))
+	set.startSidecars(binaries, readsLogDir, "KRAFTSIDE_NOTIFY_WEBHOOK_URL="+set.webhook.URL+"/"+secret)
 	return &set
 }
 
@@ -122,7 +126,7 @@ func (s *scenario) upgrade(binary string) {
 		time.Sleep(time.Second) // limits the load on the sidecars
 		total := 0
 		for id, c := range s.sidecars {
-			before[id] = c.incidents(s.t)
+			before[id] = incidents(s.t, c)
 			total += len(before[id])
 		}
 		if total < 3 {
@@ -131,13 +135,13 @@ func (s *scenario) upgrade(binary string) {
 		return nil
 	})
 	for _, id := range s.BrokerIDs() {
-		logf(s.t, "upgrading sidecar %d", id)
+		testbed.Logf(s.t, "upgrading sidecar %d", id)
 		c := s.sidecars[id]
-		require.NoError(s.t, c.process.Stop(), "see %s", c.log)
-		c.binary = binary
-		c.start(s.t)
-		await.Until(s.t, "the sidecar responds; see "+c.log, func() error { // it is not ready if its broker is down
-			status, err := query[api.Status](c, "/v1/status")
+		c.Stop(s.t)
+		c.Binary = binary
+		c.Start(s.t)
+		await.Until(s.t, "the sidecar responds; see "+c.LogFile, func() error { // it is not ready if its broker is down
+			status, err := testbed.Query[api.Status](c, "/v1/status")
 			if err == nil {
 				assert.True(s.t, status.Store.Persisting, "sidecar %d", id)
 				assert.Empty(s.t, status.Warnings, "sidecar %d", id)
@@ -147,13 +151,13 @@ func (s *scenario) upgrade(binary string) {
 		time.Sleep(10 * time.Second) // the next sidecar may take the alert over
 	}
 	for id, c := range s.sidecars {
-		assert.Subset(s.t, c.incidents(s.t), before[id], "sidecar %d", id)
+		assert.Subset(s.t, incidents(s.t, c), before[id], "sidecar %d", id)
 	}
 }
 
 // incidents returns the group and the ID of each incident of a group that a sidecar has recorded itself.
-func (c *sidecar) incidents(t *testing.T) (all []string) {
-	list, err := query[api.IncidentList](c, "/v1/incidents?local=true")
+func incidents(t *testing.T, c *testbed.Sidecar) (all []string) {
+	list, err := testbed.Query[api.IncidentList](c, "/v1/incidents?local=true")
 	require.NoError(t, err)
 	for _, i := range list.Incidents {
 		assert.NotEmpty(t, i.Group, "incident %s", i.ID)

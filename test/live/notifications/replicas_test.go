@@ -24,18 +24,19 @@ import (
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/launch"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // TestClusteredAlertmanagers fires and resolves one alert at two replicas behind one DNS name. Their receiver must get
 // one page and one resolution.
 func TestClusteredAlertmanagers(t *testing.T) {
-	pager, port, gossip := newReceiver(t, "pager", decodeAlertmanager), freePort(t), freePort(t)
+	pager, port, gossip := newReceiver(t, "pager", decodeAlertmanager), testbed.FreePort(t), testbed.FreePort(t)
 	// As in Alertmanager's defaults, the group interval exceeds the peer timeout. Otherwise, the second replica would
 	// still be holding the firing alert when the first notifies of the resolution, whatever the client does.
 	const groupInterval, peerTimeout = 7 * time.Second, "--cluster.peer-timeout=2s"
 	var replicas []string
-	for _, n := range []int{2, 3} { // on 127.0.0.1, freePort holds the UDP port that gossip needs
-		replicas = append(replicas, startReplica(t, filepath.Join(t.TempDir(), "log"), pager.url,
+	for _, n := range []int{2, 3} { // on 127.0.0.1, FreePort holds the UDP port that gossip needs
+		replicas = append(replicas, startReplica(t, filepath.Join(t.TempDir(), "log"), pager.URL,
 			fmt.Sprintf("127.0.0.%d:%d", n, port), groupInterval, peerTimeout,
 			fmt.Sprintf("--cluster.listen-address=127.0.0.%d:%d", n, gossip),
 			fmt.Sprintf("--cluster.advertise-address=127.0.0.%d:%d", n, gossip),
@@ -45,7 +46,7 @@ func TestClusteredAlertmanagers(t *testing.T) {
 		for _, replica := range replicas {
 			await.Until(t, fmt.Sprintf("%s is at least %d", series, atLeast), func() error {
 				if value, err := sumOfSeries(replica, series); err != nil || value < atLeast {
-					return fmt.Errorf("the value is %d, error %v; the pager has received %v", value, err, pager.all())
+					return fmt.Errorf("the value is %d, error %v; the pager has received %v", value, err, pager.All())
 				}
 				return nil
 			})

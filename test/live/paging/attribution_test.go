@@ -49,5 +49,5 @@ func (b *bench) isAbout(a alert, group string) bool {
 // alertsOf returns the alerts that one side sent because of an event, oldest first. A nil event selects the alerts that
 // no event accounts for.
 func (b *bench) alertsOf(p *pager, e *event) []alert {
-	return slices.DeleteFunc(p.all(), func(a alert) bool { return b.owner(a) != e })
+	return slices.DeleteFunc(p.began.All(), func(a alert) bool { return b.owner(a) != e })
 }

@@ -3,12 +3,10 @@
 package paging
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -20,6 +18,7 @@ import (
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/test/harness/topicadmin"
 )
 
@@ -29,7 +28,7 @@ const partitions = 3
 
 // cluster is three brokers and three controllers, with clients that act as a super user.
 type cluster struct {
-	*realkafka.Cluster
+	*testbed.Cluster
 	client *kgo.Client
 	admin  *kadm.Client
 }
@@ -40,7 +39,7 @@ func startCluster(t *testing.T, serverOptions func(id int32) []string) *cluster 
 		users[s.group] = password
 		users[s.producer()] = password
 	}
-	c := &cluster{Cluster: realkafka.Start(t, realkafka.Config{
+	c := &cluster{Cluster: testbed.Start(t, realkafka.Config{
 		Security: &realkafka.Security{Protocol: "SASL_PLAINTEXT", Users: users},
 		Properties: map[string]string{
 			"min.insync.replicas":          "2",
@@ -73,17 +72,6 @@ func (c *cluster) controllersByRole(t *testing.T) []int32 {
 	require.NoError(t, err)
 	standbys := slices.DeleteFunc(c.ControllerIDs(), func(id int32) bool { return id == active })
 	return append([]int32{active}, standbys...)
-}
-
-// restart starts servers concurrently, because a controller may not finish starting without a quorum.
-func (c *cluster) restart(t *testing.T, ids ...int32) {
-	errs := make([]error, len(ids))
-	var starts sync.WaitGroup
-	for i, id := range ids {
-		starts.Go(func() { errs[i] = c.Restart(id) })
-	}
-	starts.Wait()
-	require.NoError(t, errors.Join(errs...))
 }
 
 // awaitRecovery waits until all replicas are in sync and the preferred replicas lead, so that the next broker to fail has
@@ -127,18 +115,4 @@ func (c *cluster) reassign(t *testing.T, topic string, targets [][]int32) {
 		time.Sleep(500 * time.Millisecond) // limits the load on the brokers
 		return topicadmin.IsReassigned(c.client, topic, targets)
 	})
-}
-
-func (c *cluster) grant(t *testing.T, acl *kadm.ACLBuilder) {
-	results, err := c.admin.CreateACLs(await.Context(t), acl)
-	require.NoError(t, err)
-	require.Len(t, results, 1)
-	require.NoError(t, results[0].Err)
-}
-
-func (c *cluster) revoke(t *testing.T, acl *kadm.ACLBuilder) {
-	results, err := c.admin.DeleteACLs(await.Context(t), acl)
-	require.NoError(t, err)
-	require.Len(t, results, 1)
-	require.Len(t, results[0].Deleted, 1)
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // slot is an event's place in the schedule.
@@ -65,24 +67,24 @@ func (b *bench) play(t *testing.T, e *event) {
 		if e.prepare != nil {
 			e.prepare(t, b)
 		}
-		logf(t, "%s begins", e.name)
+		testbed.Logf(t, "%s begins", e.name)
 		e.injectedAt = time.Now()
 		e.evidentAt = e.injectedAt
 		e.inject(t, b)
 		if e.awaitEvidence != nil {
 			e.awaitEvidence(t, b)
 			e.evidentAt = time.Now()
-			logf(t, "%s is evident", e.name)
+			testbed.Logf(t, "%s is evident", e.name)
 		}
 		if e.isFault() {
 			time.Sleep(time.Until(e.injectedAt.Add(max(e.hold, *minimumHold))))
 			if e.repair == nil {
 				return
 			}
-			logf(t, "%s is being repaired", e.name)
+			testbed.Logf(t, "%s is being repaired", e.name)
 			e.repair(t, b)
 		}
-		logf(t, "%s has ended", e.name)
+		testbed.Logf(t, "%s has ended", e.name)
 		if !e.isFault() {
 			time.Sleep(routineWatch)
 		}
@@ -99,7 +101,7 @@ func (b *bench) awaitResolution(t *testing.T, e *event) {
 			return a.receivedAt.Before(e.injectedAt) || !b.concerns(a, e)
 		})
 		if len(firing) == 0 {
-			logf(t, "%s has no firing alert", e.name)
+			testbed.Logf(t, "%s has no firing alert", e.name)
 			return
 		}
 		if time.Now().After(deadline) {

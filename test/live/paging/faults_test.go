@@ -42,14 +42,14 @@ func applicationFaults() []*event {
 	return []*event{
 		{
 			name: "read-acl", title: "A group's READ ACL is deleted", slot: withApplications, group: "mailer",
-			inject: func(t *testing.T, b *bench) { b.revoke(t, b.applications["mailer"].topicACL(kadm.OpRead)) },
-			repair: func(t *testing.T, b *bench) { b.grant(t, b.applications["mailer"].topicACL(kadm.OpRead)) },
+			inject: func(t *testing.T, b *bench) { b.Revoke(t, b.applications["mailer"].topicACL(kadm.OpRead)) },
+			repair: func(t *testing.T, b *bench) { b.Grant(t, b.applications["mailer"].topicACL(kadm.OpRead)) },
 			hold:   longHold, names: `\bACL\b`, target: explainedTarget,
 		},
 		{
 			name: "write-acl", title: "A topic's WRITE ACL is deleted", slot: inBackground, group: "analytics",
-			inject: func(t *testing.T, b *bench) { b.revoke(t, b.applications["analytics"].topicACL(kadm.OpWrite)) },
-			repair: func(t *testing.T, b *bench) { b.grant(t, b.applications["analytics"].topicACL(kadm.OpWrite)) },
+			inject: func(t *testing.T, b *bench) { b.Revoke(t, b.applications["analytics"].topicACL(kadm.OpWrite)) },
+			repair: func(t *testing.T, b *bench) { b.Grant(t, b.applications["analytics"].topicACL(kadm.OpWrite)) },
 			hold:   silenceHold, names: `\bACL\b`, target: explainedTarget,
 		},
 		{
@@ -131,7 +131,7 @@ func kill(ids ...int32) action {
 
 func restart(ids ...int32) action {
 	return func(t *testing.T, b *bench) {
-		b.restart(t, ids...)
+		b.RestartAll(t, ids...)
 		b.awaitRecovery(t)
 	}
 }

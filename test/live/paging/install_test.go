@@ -42,6 +42,6 @@ func installJMXExporter(t *testing.T) string {
 // findKafkaExporter returns the path of kafka_exporter, which neither Debian nor conda-forge packages.
 func findKafkaExporter(t *testing.T) string {
 	path, err := exec.LookPath(*kafkaExporter)
-	require.NoError(t, err, "put kafka_exporter in PATH, or run make paging EXPORTER=PATH")
+	require.NoError(t, err, "put kafka_exporter in PATH, or run make live SUITE=paging EXPORTER=PATH")
 	return path
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/test/harness/alertmanager"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // alert is an alert at the time when it began to fire.
@@ -41,8 +42,10 @@ type pager struct {
 	name string
 	url  string // the base URL of Alertmanager
 
+	// began holds every alert that has fired. An alert that fired again after its resolution appears again.
+	began *testbed.Inbox[alert]
+
 	mu     sync.Mutex
-	alerts []alert
 	active map[string]alert // the firing alerts, by fingerprint
 }
 
@@ -54,16 +57,18 @@ func startPager(t *testing.T, dir, name string) *pager {
 	raw, err := os.Create(prefix + "-notifications.jsonl")
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, raw.Close()) })
-	receiver := alertmanager.Receive(t, func(body []byte) {
+	p.began = testbed.NewInbox(t, func(_ string, body []byte) []alert {
 		now := time.Now()
 		_, err := fmt.Fprintf(raw, `{"receivedAt":%q,"body":%s}`+"\n", now.UTC().Format(time.RFC3339Nano), bytes.TrimSpace(body))
 		assert.NoError(t, err)
-		if began := p.record(now, alertmanager.Decode(t, body)); len(began) > 0 {
-			logf(t, "%s sent %d new alerts, the first: %v", name, len(began), began[0])
+		began := p.record(now, alertmanager.Decode(t, body))
+		if len(began) > 0 {
+			testbed.Logf(t, "%s sent %d new alerts, the first: %v", name, len(began), began[0])
 		}
+		return began
 	})
 	p.url = alertmanager.Start(t, alertmanager.Config{
-		Address: freeAddress(t), Log: prefix + "-alertmanager.log", Receiver: receiver,
+		Address: testbed.FreeAddress(t), Log: prefix + "-alertmanager.log", Receiver: p.began.URL,
 		GroupBy: []string{"alertname"}, GroupInterval: time.Second,
 	})
 	return p
@@ -85,15 +90,7 @@ func (p *pager) record(now time.Time, received []alertmanager.Alert) (began []al
 			began = append(began, a)
 		}
 	}
-	p.alerts = append(p.alerts, began...)
 	return began
-}
-
-// all returns every alert that has fired, oldest first. An alert that fired again after its resolution appears again.
-func (p *pager) all() []alert {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Clone(p.alerts)
 }
 
 func (p *pager) firing() []alert {

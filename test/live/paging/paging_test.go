@@ -4,9 +4,6 @@ package paging
 
 import (
 	"flag"
-	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"sync"
@@ -15,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 var (
@@ -35,23 +32,32 @@ type bench struct {
 }
 
 func TestPaging(t *testing.T) {
-	b := &bench{dir: newResultDir(t), events: selectedEvents(t)}
+	b := &bench{dir: testbed.ResultDir(t, "paging"), events: selectedEvents(t)}
 
-	// Compile and download first, so that neither competes with Kafka for the CPU.
-	binary := kraftsidebin.Path(t)
+	// Download first, so that it does not compete with Kafka for the CPU.
 	monitoring := installMonitoring(t)
 	b.kraftside = startPager(t, b.dir, "kraftside")
 	b.prometheus = startPager(t, b.dir, "Prometheus")
 
 	b.cluster = startCluster(t, monitoring.agentOptions)
 	b.applications = startApplications(t, b.cluster)
-	startSidecars(t, b.cluster, binary, b.dir, b.kraftside.url)
+	b.startSidecars(t)
 	steadyAt := time.Now().Add(*warmUp)
 	monitoring.start(t, b.cluster, b.dir, b.prometheus.url)
 
 	b.playAll(t, steadyAt)
 	b.report(t)
 	b.check(t)
+}
+
+func (b *bench) startSidecars(t *testing.T) {
+	sidecars := b.StartSidecars(t, b.dir, func(id int32, s *testbed.Sidecar) {
+		s.Flags = append(s.Flags, "--cluster-name", "prod", "--metadata.dir", b.LogDir(id))
+		s.Env = []string{"KRAFTSIDE_NOTIFY_ALERTMANAGER_URL=" + b.kraftside.url}
+	})
+	for _, s := range sidecars {
+		expectToSurvive(t, s.Process)
+	}
 }
 
 // playAll plays the cluster events one at a time, and the application events concurrently.
@@ -88,17 +94,4 @@ func selectedEvents(t *testing.T) []*event {
 	events := slices.DeleteFunc(slices.Concat(routineEvents(), faults()), func(e *event) bool { return !selected.MatchString(e.name) })
 	require.NotEmpty(t, events, "-only matches no event")
 	return events
-}
-
-func newResultDir(t *testing.T) string {
-	dir, err := filepath.Abs(filepath.Join("../../../bin/paging", time.Now().UTC().Format("0102-150405")))
-	require.NoError(t, err)
-	require.NoError(t, os.MkdirAll(dir, 0o755))
-	t.Logf("the logs and the notifications are in %s", dir)
-	return dir
-}
-
-func logf(t *testing.T, format string, args ...any) {
-	t.Helper()
-	t.Logf("%s %s", time.Now().UTC().Format(time.TimeOnly), fmt.Sprintf(format, args...))
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/launch"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 // monitoring is Prometheus with its exporters.
@@ -34,7 +35,7 @@ func installMonitoring(t *testing.T) *monitoring {
 	m.agentOptions = func(id int32) []string {
 		// Every server first starts with the cluster, so concurrent restarts only read the map.
 		if m.agentAddresses[id] == "" {
-			m.agentAddresses[id] = freeAddress(t)
+			m.agentAddresses[id] = testbed.FreeAddress(t)
 		}
 		return []string{fmt.Sprintf("-javaagent:%s=%s:%s", agent, m.agentAddresses[id], config)}
 	}
@@ -63,7 +64,7 @@ func (m *monitoring) start(t *testing.T, c *cluster, logDir, alertmanagerURL str
 	file := filepath.Join(logDir, "prometheus.yaml")
 	require.NoError(t, os.WriteFile(file, config, 0o644))
 
-	address := freeAddress(t)
+	address := testbed.FreeAddress(t)
 	cmd := exec.Command(m.prometheus, "--config.file", file, "--storage.tsdb.path", filepath.Join(logDir, "tsdb"),
 		"--web.listen-address", address)
 	cmd.Env = []string{}
@@ -73,7 +74,7 @@ func (m *monitoring) start(t *testing.T, c *cluster, logDir, alertmanagerURL str
 
 // startKafkaExporter returns the exporter's address. It gets every broker, as it would from Strimzi's bootstrap Service.
 func (m *monitoring) startKafkaExporter(t *testing.T, c *cluster, logDir string) string {
-	address := freeAddress(t)
+	address := testbed.FreeAddress(t)
 	cmd := exec.Command(m.kafkaExporter, "--web.listen-address", address, "--kafka.version", c.Version())
 	for _, broker := range c.Bootstrap() {
 		cmd.Args = append(cmd.Args, "--kafka.server", broker)
@@ -112,7 +113,7 @@ func awaitSeries(t *testing.T, prometheus string) {
 			return nil
 		})
 	}
-	logf(t, "Prometheus has all series")
+	testbed.Logf(t, "Prometheus has all series")
 }
 
 func testdata(t *testing.T, name string) string {

@@ -39,7 +39,7 @@ func failOver(t *testing.T, b *bench) {
 	active := b.controllersByRole(t)[0]
 	require.NoError(t, b.KillController(active))
 	time.Sleep(stepPause)
-	b.restart(t, active)
+	b.RestartAll(t, active)
 }
 
 // deploy starts each new member before it stops an old one, as a Kubernetes Deployment does.
@@ -85,7 +85,7 @@ func rollBrokers(t *testing.T, b *bench) {
 			time.Sleep(stepPause)
 		}
 		require.NoError(t, b.StopBroker(id))
-		b.restart(t, id)
+		b.RestartAll(t, id)
 		b.awaitRecovery(t)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/test/harness/await"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/test/harness/topicadmin"
 )
 
@@ -53,22 +54,18 @@ func (s service) producer() string { return s.topic + "-producer" }
 // topicACL returns the ACL that lets the service's producer write, or its group read.
 func (s service) topicACL(op kadm.ACLOperation) *kadm.ACLBuilder {
 	if op == kadm.OpWrite {
-		return allow(s.producer(), op).Topics(s.topic)
+		return testbed.Allow(s.producer(), op).Topics(s.topic)
 	}
-	return allow(s.group, op).Topics(s.topic)
-}
-
-func allow(user string, op kadm.ACLOperation) *kadm.ACLBuilder {
-	return kadm.NewACLs().Allow("User:" + user).AllowHosts("*").Operations(op).ResourcePatternType(kadm.ACLPatternLiteral)
+	return testbed.Allow(s.group, op).Topics(s.topic)
 }
 
 // startApplications starts all services, and returns them by group once each has committed in every partition.
 func startApplications(t *testing.T, c *cluster) map[string]*application {
 	for _, s := range services {
 		require.NoError(t, topicadmin.Create(await.Context(t), c.client, s.topic, s.minISR, s.assignment))
-		c.grant(t, s.topicACL(kadm.OpWrite))
-		c.grant(t, s.topicACL(kadm.OpRead))
-		c.grant(t, allow(s.group, kadm.OpRead).Groups(s.group))
+		c.Grant(t, s.topicACL(kadm.OpWrite))
+		c.Grant(t, s.topicACL(kadm.OpRead))
+		c.Grant(t, testbed.Allow(s.group, kadm.OpRead).Groups(s.group))
 	}
 	applications := map[string]*application{}
 	for _, s := range services {
@@ -85,7 +82,7 @@ func startApplications(t *testing.T, c *cluster) map[string]*application {
 			return err
 		})
 	}
-	logf(t, "all groups have committed")
+	testbed.Logf(t, "all groups have committed")
 	return applications
 }
 

@@ -7,7 +7,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"maps"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -20,8 +19,8 @@ import (
 
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
-	"github.com/kraftside/kraftside/test/harness/launch"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/test/harness/topicadmin"
 )
 
@@ -35,7 +34,7 @@ const (
 
 // cluster is a Kafka cluster whose clients report to one monitor.
 type cluster struct {
-	*realkafka.Cluster
+	*testbed.Cluster
 	t       *testing.T
 	binary  string // the path of kraftside
 	monitor *monitor
@@ -58,7 +57,7 @@ func startCluster(t *testing.T, config realkafka.Config) *cluster {
 	maps.Copy(properties, config.Properties)
 	config.Properties = properties
 	c := &cluster{t: t, binary: kraftsidebin.Path(t), monitor: newMonitor()}
-	c.Cluster = realkafka.Start(t, config)
+	c.Cluster = testbed.Start(t, config)
 	c.client = c.newWorker()
 	c.admin = kadm.NewClient(c.client.Client)
 	c.admin.SetTimeoutMillis(60_000)
@@ -80,17 +79,14 @@ func (c *cluster) must(err error) {
 
 // startSidecar runs kraftside, and returns its address once it is ready.
 func (c *cluster) startSidecar() (address string) {
-	sidecar := launch.ForTest(c.t, launch.Sidecar(c.binary,
-		"--bootstrap-server", strings.Join(c.Bootstrap(), ","), "--metadata.controllers", strings.Join(c.ControllerBootstrap(), ","),
-		"--store.dir", c.t.TempDir(), "--http.listen", "127.0.0.1:0", "--admin.listen="))
-	await.Until(c.t, "kraftside is ready", func() (err error) {
+	sidecar := testbed.StartSidecar(c.t, "--store.dir", c.t.TempDir(),
+		"--bootstrap-server", strings.Join(c.Bootstrap(), ","), "--metadata.controllers", strings.Join(c.ControllerBootstrap(), ","))
+	await.Until(c.t, "kraftside is ready", func() error {
 		time.Sleep(time.Second)
-		if address, err = sidecar.Address(); err != nil {
-			return err
-		}
-		return exec.Command(c.binary, "status", "--server", address).Run()
+		_, _, err := testbed.Run(c.t, "status", "--server", sidecar.Address)
+		return err
 	})
-	return address
+	return sidecar.Address
 }
 
 // topic is the layout of a topic.

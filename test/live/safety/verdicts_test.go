@@ -7,7 +7,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 var (
@@ -180,12 +180,9 @@ type answer struct {
 func (a answer) isSafe() bool { return a.Safety.Verdict == "safe" }
 
 func (c *cluster) query(change []string, connection ...string) (a answer) {
-	var stderr strings.Builder
-	cmd := exec.CommandContext(c.t.Context(), c.binary, slices.Concat([]string{"whatif", "-o", "json"}, change, connection)...)
-	cmd.Stderr = &stderr
-	output, err := cmd.Output()
-	a.stderr = stderr.String()
-	if json.Unmarshal(output, &a) != nil {
+	output, stderr, err := testbed.Run(c.t, slices.Concat([]string{"whatif", "-o", "json"}, change, connection)...)
+	a.stderr = stderr
+	if json.Unmarshal([]byte(output), &a) != nil {
 		a.Safety.Verdict = "error"
 	}
 	assert.Equal(c.t, a.isSafe(), err == nil, "whatif exits with 0 if and only if the verdict is safe: %v", err)

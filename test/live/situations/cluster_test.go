@@ -3,12 +3,10 @@
 package situations
 
 import (
-	"bytes"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,19 +17,17 @@ import (
 
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
-	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
-	"github.com/kraftside/kraftside/test/harness/launch"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
 var report = flag.String("report", "", "`file` to write the output for each situation to")
 
 // testCluster is a cluster that kraftside reads through every kind of source.
 type testCluster struct {
-	*realkafka.Cluster
+	*testbed.Cluster
 	t       *testing.T // the current situation
 	root    *testing.T // owns the sidecars, which outlive the situation that starts them
-	program string
 	tools   *tools
 	sources []*source
 	report  strings.Builder
@@ -41,19 +37,17 @@ type testCluster struct {
 
 // source is one way for kraftside to read the cluster: a running sidecar, or the log files.
 type source struct {
-	name     string
-	flags    []string        // command flags that select it; none for files
-	endpoint string          // Admin API address; empty for files
-	dir      string          // store directory
-	process  *launch.Process // nil for files, and once stopped
+	name      string
+	sidecar   *testbed.Sidecar // nil for files
+	isStopped bool
 }
 
 // localBroker is the broker whose disk a sidecar reads.
 const localBroker = 1
 
 func newTestCluster(t *testing.T, config realkafka.Config) *testCluster {
-	s := &testCluster{t: t, root: t, program: kraftsidebin.Path(t)}
-	s.Cluster = realkafka.Start(t, config)
+	s := &testCluster{t: t, root: t}
+	s.Cluster = testbed.Start(t, config)
 	s.tools = newTools(t, jvm.Newest)
 	s.startAll()
 	return s
@@ -83,8 +77,8 @@ func (s *testCluster) keepStore() {
 	})
 	w.stop(s.t)
 	s.before = filepath.Join(s.t.TempDir(), "store")
-	require.NoError(s.t, os.CopyFS(s.before, os.DirFS(w.dir)))
-	s.sources[0] = s.observer(w.name, w.dir)
+	require.NoError(s.t, os.CopyFS(s.before, os.DirFS(w.sidecar.Store)))
+	s.sources[0] = s.observer(w.name, w.sidecar.Store)
 }
 
 // reopened returns a situation in which a sidecar starts from the store that keepStore saved. It must show the same
@@ -106,22 +100,19 @@ func (s *testCluster) reopened() situation {
 
 // sidecar starts a sidecar with its store in dir. It must keep running until the test stops it.
 func (s *testCluster) sidecar(name, dir string, args ...string) *source {
-	ports, err := realkafka.FreePorts(2)
-	require.NoError(s.t, err)
-	http, admin := fmt.Sprintf("127.0.0.1:%d", ports[0]), fmt.Sprintf("127.0.0.1:%d", ports[1])
-	w := &source{name: name, flags: []string{"--server", "http://" + http}, endpoint: admin, dir: dir}
-	w.process = launch.ForTest(s.root, launch.Sidecar(s.program, append([]string{
-		"--kafka.bootstrap", strings.Join(s.Bootstrap(), ","), "--groups.scope", "all", "--store.dir", dir, "--http.listen", http, "--admin.listen", admin,
-	}, args...)...))
+	flags := append([]string{"--kafka.bootstrap", strings.Join(s.Bootstrap(), ","), "--groups.scope", "all"}, args...)
+	w := &source{name: name, sidecar: testbed.NewSidecar(s.root, flags...)}
+	w.sidecar.Store, w.sidecar.AdminAddress = dir, testbed.FreeAddress(s.t)
+	w.sidecar.Start(s.root)
 	s.root.Cleanup(func() { w.stop(s.root) })
 	return w
 }
 
 // stop stops a sidecar, and fails the test if it had already exited.
 func (w *source) stop(t *testing.T) {
-	if w.process != nil {
-		require.NoError(t, w.process.Stop(), w.name)
-		w.process = nil
+	if !w.isStopped {
+		w.sidecar.Stop(t)
+		w.isStopped = true
 	}
 }
 
@@ -140,17 +131,17 @@ func (s *testCluster) save() {
 
 // ask runs a kraftside command against a source and returns its output.
 func (s *testCluster) ask(w *source, args ...string) string {
-	flags := w.flags
-	if w.endpoint == "" {
+	var flags []string
+	if w.sidecar == nil {
 		flags = []string{"--metadata-dir", s.newestFiles()}
+	} else {
+		flags = []string{"--server", w.sidecar.URL()}
 	}
-	cmd := exec.CommandContext(s.t.Context(), s.program, slices.Concat(args, flags, []string{"--utc"})...)
-	var out, failed bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &failed
-	if err := cmd.Run(); err != nil && out.Len() == 0 {
-		return fmt.Sprintf("%v: %s", err, failed.String())
+	out, failed, err := testbed.Run(s.t, slices.Concat(args, flags, []string{"--utc"})...)
+	if err != nil && out == "" {
+		return fmt.Sprintf("%v: %s", err, failed)
 	}
-	return out.String()
+	return out
 }
 
 // newestFiles returns the most recently written metadata log directory, which belongs to a running server.

@@ -174,7 +174,7 @@ func (s *testCluster) differing(one *situation, w *source, observed, kafka *obse
 	if f, _, err := observed.get(); err != nil || f != want {
 		differences = append(differences, fmt.Sprintf("status says: %s; error %v", f, err))
 	}
-	if f, err := s.tools.facts(w.endpoint); err != nil || f != want {
+	if f, err := s.tools.facts(w.sidecar.AdminAddress); err != nil || f != want {
 		differences = append(differences, fmt.Sprintf("the endpoint says: %s; error %v", f, err))
 	}
 	return differences

@@ -6,11 +6,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/test/harness/groupmember"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -136,32 +134,22 @@ type notification struct {
 }
 
 // webhook records the messages of all sidecars. It is safe for concurrent use.
-type webhook struct {
-	url      string
-	mu       sync.Mutex
-	received []notification
-}
+type webhook struct{ *testbed.Inbox[notification] }
 
 func (s *soak) startWebhook() {
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		n := notification{at: time.Now(), sender: r.URL.Path}
-		if json.NewDecoder(r.Body).Decode(&n) != nil {
-			return // the sender was killed
+	s.webhook.Inbox = testbed.NewInbox(s.t, func(path string, body []byte) []notification {
+		n := notification{at: time.Now(), sender: path}
+		if json.Unmarshal(body, &n) != nil {
+			return nil // the sender was killed
 		}
-		s.logf("webhook: %s %s of %q from %s: %s", n.Status, n.Kind, n.Group, r.URL.Path, n.Summary)
-		s.webhook.mu.Lock()
-		defer s.webhook.mu.Unlock()
-		s.webhook.received = append(s.webhook.received, n)
-	}))
-	s.t.Cleanup(server.Close)
-	s.webhook.url = server.URL
+		s.logf("webhook: %s %s of %q from %s: %s", n.Status, n.Kind, n.Group, path, n.Summary)
+		return []notification{n}
+	})
 }
 
 // about returns the messages about a group that arrived in a period.
 func (w *webhook) about(group string, p period) []notification {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(w.received), func(n notification) bool {
+	return slices.DeleteFunc(w.All(), func(n notification) bool {
 		return n.Group != group || n.at.Before(p.from) || n.at.After(p.until)
 	})
 }
@@ -169,9 +157,7 @@ func (w *webhook) about(group string, p period) []notification {
 // firingFor returns the first firing message in a period that counts a group as part of its own group's application, or nil.
 // The services have one host, so this is right for two that are killed at the same moment.
 func (w *webhook) firingFor(group string, p period) *notification {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, n := range w.received {
+	for _, n := range w.All() {
 		isInPeriod := n.at.After(p.from) && n.at.Before(p.until)
 		_, others, _ := strings.Cut(n.Summary, "The same holds for")
 		if isInPeriod && n.Status == "firing" && strings.Contains(others, group) {

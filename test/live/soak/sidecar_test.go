@@ -59,7 +59,11 @@ func build(t *testing.T) string {
 	binary, overlay := filepath.Join(dir, "kraftside"), filepath.Join(dir, "overlay.json")
 	const files = `{"Replace": {"../../../cmd/kraftside/overlay.go": "testdata/overlay.go"}}`
 	require.NoError(t, os.WriteFile(overlay, []byte(files), 0o600))
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", "grpcnotrace,beside", "-overlay", overlay,
+	tags := "grpcnotrace,beside"
+	if *hasDetectors {
+		tags += ",detectors"
+	}
+	out, err := exec.CommandContext(t.Context(), "go", "build", "-tags", tags, "-overlay", overlay,
 		"-o", binary, "../../../cmd/kraftside").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return binary
@@ -99,7 +103,7 @@ func (s *soak) startSidecars(binary string) {
 			"--http.listen", c.address, "--http.token-file", tokens, "--http.trust-loopback=false",
 			"--peers.address", address(id, "{id}"), "--config", settings, "--notify.groups.include", "^service-",
 		}
-		c.webhook = fmt.Sprint(s.webhook.url, "/sidecar-", id)
+		c.webhook = fmt.Sprint(s.webhook.URL, "/sidecar-", id)
 		switch id {
 		case onDisk:
 			c.flags = append(c.flags, "--metadata.dir", s.LogDir(id), "--offsets.source", "dir")

@@ -22,7 +22,9 @@ import (
 
 var (
 	duration = flag.Duration("duration", 2*time.Minute, "how long to inject faults")
-	seed     = flag.Uint64("seed", 1, "seed of the faults and the workload")
+	// Other tests use the detectors tag, so a binary with it needs almost no compilation. It holds more memory than a release does.
+	hasDetectors = flag.Bool("detectors", false, "build the sidecars with the detectors tag")
+	seed         = flag.Uint64("seed", 1, "seed of the faults and the workload")
 )
 
 // minISR is the cluster's min.insync.replicas.

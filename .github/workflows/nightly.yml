@@ -13,9 +13,8 @@ jobs:
       suites: ${{ steps.list.outputs.suites }}
     steps:
       - uses: actions/checkout@v7
-      # The omitted suites need Debian's packages, not Ubuntu's. paging also needs kafka_exporter.
       - id: list
-        run: echo "suites=$(.ci/all --list | jq -Rnc '[inputs] - ["test-node", "test-pods", "test-cgroup2", "paging"]')" >>"$GITHUB_OUTPUT"
+        run: echo "suites=$(.ci/all --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
   # Together, the suites exceed GitHub's limit of six hours for a job.
   suite:
     name: ${{ matrix.suite }}
@@ -32,18 +31,9 @@ jobs:
         with:
           cache-name: ${{ matrix.suite }}
       # The Kubernetes and package suites need root.
-      - run: sudo --preserve-env env "PATH=$PATH" make prerequisites test-all SUITES=${{ matrix.suite }}
+      - run: sudo --preserve-env env "PATH=$PATH" sh -c '.ci/prerequisites && make test-all SUITES=${{ matrix.suite }}'
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.suite }}-logs
           path: bin/test-all
-  vulncheck:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-go@v7
-        with:
-          go-version: stable
-      - run: make vulncheck

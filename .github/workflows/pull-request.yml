@@ -9,26 +9,35 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
 jobs:
-  step:
-    name: ${{ matrix.step }}
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      suites: ${{ steps.list.outputs.suites }}
+    steps:
+      - uses: actions/checkout@v7
+      - id: list
+        run: echo "suites=$(.ci/run --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+  suite:
+    name: ${{ matrix.suite }}
+    needs: list
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
-        # test/repo/ci checks this list against .ci/run --list.
-        step: [test, race-concurrent, chart, alerts, unsampled-real-time, e2e-live, browser, soak-short, lint, unsampled-simulated]
+        suite: ${{ fromJSON(needs.list.outputs.suites) }}
     steps:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
         with:
-          cache-name: ${{ matrix.step }}
-      - run: .ci/run ${{ matrix.step }}
-  # Branch protection can require this one job instead of every step.
+          cache-name: ${{ matrix.suite }}
+      - run: .ci/run ${{ matrix.suite }}
+  # Branch protection can require this one job instead of every suite.
   ci:
-    needs: step
+    needs: suite
     if: always()
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     steps:
-      - run: test "${{ needs.step.result }}" = success
+      - run: test "${{ needs.suite.result }}" = success

@@ -16,7 +16,8 @@ jobs:
           cache: false # release builds must not restore what another run has cached
       - name: Check that the tag matches the release number
         run: grep -F "&release \"${GITHUB_REF_NAME#v}\"" charts/kraftside/Chart.yaml
-      - run: make test test-unsampled chart
+      - run: make test SAMPLING=off
+      - run: make live SUITE=chart
       - run: make release
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." bin/dist/*
         env:

@@ -34,7 +34,7 @@ import (
 
 var recordKafka3 = flag.Bool("record-kafka3", false, "save the logs of TestKafka3 in "+kafka3Recordings)
 
-// TestKafka3 runs the scenario of kafka3_test.go on real Kafka 3.x clusters (make e2e-kafka3). It checks sidecars with
+// TestKafka3 runs the scenario of kafka3_test.go on real Kafka 3.x clusters (make live SUITE=e2e-kafka3). It checks sidecars with
 // both metadata sources, and then upgrades the cluster to check the prediction of whatif.
 func TestKafka3(t *testing.T) {
 	for _, version := range jvm.Selected(jvm.Kafka39, jvm.Kafka36, jvm.Kafka33) {

@@ -17,7 +17,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// kafka3Recordings holds a broker's logs from Kafka 3.x clusters, recorded by make record-kafka3. Each cluster has two
+// kafka3Recordings holds a broker's logs from Kafka 3.x clusters, recorded by make record WHAT=kafka3. Each cluster has two
 // brokers and ran the same scenario:
 //
 //  1. The Java consumers c1 and c2 join the group billing, which subscribes to orders.

@@ -57,7 +57,7 @@ func TestSimulation(t *testing.T) {
 			p := drawPlan(t, recordings, seed)
 			defer func() {
 				if t.Failed() {
-					t.Logf("seed %d failed; replay it with: make simulate SEED=%[1]d SEEDS=1\n%s", seed,
+					t.Logf("seed %d failed; replay it with: make live SUITE=simulate SEED=%[1]d SEEDS=1\n%s", seed,
 						strings.Join(p.notes, "\n"))
 				}
 			}()

@@ -73,7 +73,7 @@ func serve(name, kind string) http.Handler {
 }
 
 // read returns the contents of an embedded file, both uncompressed and compressed. The files are embedded compressed, which keeps
-// the sidecar's binary small. make ui-check verifies them, so reading cannot fail.
+// the sidecar's binary small. make lint verifies them, so reading cannot fail.
 func read(name string) (plain, packed []byte) {
 	packed, _ = dist.ReadFile("dist/" + name + ".gz")
 	if z, err := gzip.NewReader(bytes.NewReader(packed)); err == nil {

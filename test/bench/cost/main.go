@@ -18,7 +18,7 @@
 // CPU time depends on other load on the machine. To compare binaries, list them in -programs. They run concurrently
 // against the same broker, and each gets its own column.
 //
-// With -kminion or -kafka-exporter, the command instead compares the sidecars with those lag exporters (make exporters).
+// With -kminion or -kafka-exporter, the command instead compares the sidecars with those lag exporters (make live SUITE=exporters).
 // All run side by side without OTLP export, and each is scraped every 15 seconds.
 package main
 

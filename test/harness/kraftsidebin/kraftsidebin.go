@@ -50,7 +50,7 @@ func build(path, tags string) (string, error) {
 	}
 	for command, binary := range map[string]string{"./cmd/kraftside": path, "./cmd/sidecar": path + "-run"} {
 		cmd := exec.Command("go", "build", "-C", root, "-tags", tags, "-ldflags", "-w", "-o", binary, command)
-		// Released binaries have no C code, but the tests inherit cgo from make race, or from Go's default.
+		// Released binaries have no C code, but the tests inherit cgo from the race suites, or from Go's default.
 		cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return "", fmt.Errorf("build %s: %w\n%s", command, err, out)

@@ -1,5 +1,4 @@
-// Package sampling shortens slow tests under go test -short, which is how make test runs them. make test-unsampled finds the
-// tests that call this package, and runs them in full, so call it only from the body of a Test function.
+// Package sampling shortens slow tests under go test -short, which is how make test runs them. The gate runs them in full.
 package sampling
 
 import "testing"
@@ -17,6 +16,6 @@ func Pick[T any](full, short T) T {
 func Skip(t *testing.T) {
 	t.Helper()
 	if testing.Short() && !detectsRaces {
-		t.Skip("too slow for -short; make test-unsampled runs it")
+		t.Skip("too slow for -short; make test SAMPLING=off runs it")
 	}
 }

@@ -36,7 +36,7 @@ func play(t testing.TB, file, url string, next func()) {
 	cmd := exec.CommandContext(t.Context(), "node_modules/.bin/playwright", "test", "-c", "tests", "--output", t.TempDir(), file+".spec.ts")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "../../../internal/serve/ui", os.Stdout, os.Stderr
 	cmd.Env = append(os.Environ(), "PAGE_URL="+url, "NEXT_URL="+hook.URL, "CHROMIUM="+chromium)
-	require.NoError(t, cmd.Run(), "run make browser to install the dependencies")
+	require.NoError(t, cmd.Run(), "make live SUITE=browser installs the dependencies")
 }
 
 var pageURL = regexp.MustCompile(`http://127[0-9.:]+/`)

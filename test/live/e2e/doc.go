@@ -17,5 +17,5 @@
 // needs neither Kafka nor a build tag: it feeds those logs to a pipeline and runs the same checks at the same offsets.
 //
 // The .jsonl files are plain text. After rewording a message that a check quotes, edit the line that TestReplay names,
-// along with the live test. After changing a scenario, run make record-scenarios.
+// along with the live test. After changing a scenario, run make record WHAT=e2e.
 package e2e

@@ -1,4 +1,4 @@
 // Package paging compares kraftside's notifications with Prometheus's, during ten faults and five routine
-// events on real Kafka (make paging). README.md describes the method. The benchmark needs the e2e build tag, Debian,
+// events on real Kafka (make live SUITE=paging). README.md describes the method. The benchmark needs the e2e build tag, Debian,
 // Java, Maven and kafka_exporter.
 package paging

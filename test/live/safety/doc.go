@@ -1,4 +1,4 @@
-// Package safety checks the verdicts of whatif by applying plans to real Kafka while clients run (make safety). The tests
+// Package safety checks the verdicts of whatif by applying plans to real Kafka while clients run (make live SUITE=safety). The tests
 // need the e2e build tag, Linux and root. test/live/e2e/WHATIF.md describes the method and the results.
 //
 // # Harm

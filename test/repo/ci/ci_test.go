@@ -23,8 +23,18 @@ func read(t *testing.T, path string) string {
 	return string(content)
 }
 
+// readScripts makes the scripts inputs of go test's result cache.
+func readScripts(t *testing.T) {
+	entries, err := os.ReadDir(root + ".ci")
+	require.NoError(t, err)
+	for _, entry := range entries {
+		read(t, ".ci/"+entry.Name())
+	}
+	read(t, "Makefile")
+}
+
 func run(t *testing.T, script, input string, args ...string) string {
-	read(t, script) // makes the script an input of go test's result cache
+	readScripts(t)
 	cmd := exec.Command(root+script, args...)
 	cmd.Stdin = strings.NewReader(input)
 	output, err := cmd.CombinedOutput()
@@ -48,10 +58,10 @@ func TestSuitesOfChangedPaths(t *testing.T) {
 	for paths, want := range map[string][]string{
 		"": nil,
 		"README.md\nstore/x_test.go\nrebalance/testdata/x": nil,
-		"internal/whatif/plan.go":                          {"make judge", "make safety"},
-		"test/live/soak/soak_test.go":                      {"make soak"},
-		"internal/serve/ui/src/a b.ts":                     {"make ui"},
-		"pipeline/backfill.go\ntopichash/a.go":             {"make simulate", "make soak"},
+		"internal/whatif/plan.go":                          {"make live SUITE=judge", "make live SUITE=safety"},
+		"test/live/soak/soak_test.go":                      {"make live SUITE=soak"},
+		"test/replay/scenarios/fault_a b_test.go":          {"make record WHAT=scenarios"},
+		"pipeline/backfill.go\ntopichash/a.go":             {"make live SUITE=simulate", "make live SUITE=soak"},
 	} {
 		output := run(t, ".ci/suites", paths, "-")
 		assert.Equal(t, want, regexp.MustCompile(`(?m)^make .*`).FindAllString(output, -1), paths)
@@ -59,44 +69,51 @@ func TestSuitesOfChangedPaths(t *testing.T) {
 	}
 }
 
-// A rule whose path was renamed would silently stop asking for its suite.
-func TestSuiteRulesAreCurrent(t *testing.T) {
-	makefile, paths := read(t, "Makefile"), sourcePaths(t)
-	for _, rule := range strings.Split(strings.TrimSpace(read(t, ".ci/suites.txt")), "\n\n")[1:] {
-		lines := strings.Split(rule, "\n")
-		require.Len(t, lines, 3, rule)
-		for _, word := range strings.Fields(lines[0])[1:] {
-			assert.True(t, strings.Contains(word, "=") || strings.Contains(makefile, "\n"+word+":"), "%s is not a make target", word)
-		}
-		for pattern := range strings.SplitSeq(strings.TrimSpace(lines[2]), "|") {
-			assert.True(t, slices.ContainsFunc(paths, regexp.MustCompile("^"+pattern).MatchString), "no path matches %s", pattern)
+// suites returns the values of each suite's keys in suites.txt, by the suite's name.
+func suites(t *testing.T) map[string]map[string][]string {
+	all := make(map[string]map[string][]string)
+	var current map[string][]string
+	for line := range strings.Lines(read(t, ".ci/suites.txt")) {
+		switch line = strings.TrimSpace(line); {
+		case line == "" || strings.HasPrefix(line, "#"):
+		case strings.HasPrefix(line, "["):
+			name := strings.Trim(line, "[]")
+			require.NotContains(t, all, name)
+			current = make(map[string][]string)
+			all[name] = current
+		default:
+			key, value, _ := strings.Cut(line, ": ")
+			require.Contains(t, []string{"level", "about", "inputs", "paths", "run"}, key, line)
+			current[key] = append(current[key], value)
 		}
 	}
+	return all
 }
 
-func TestSampledTestsAreFound(t *testing.T) {
-	args := strings.Fields(run(t, ".ci/unsampled", ""))
-	selected := regexp.MustCompile(strings.TrimPrefix(args[0], "-run="))
-	for dir, test := range map[string]string{
-		"./test/replay/scenarios": "TestScore", "./internal/cli/command": "TestSimulation", "./internal/alerting/alerts": "TestFortnight",
-	} {
-		assert.Contains(t, args[1:], dir)
-		assert.Regexp(t, selected, test)
-	}
-	assert.NotRegexp(t, selected, "TestAsked")
-}
-
-func TestWorkflowRunsEveryStepOfTheGate(t *testing.T) {
-	listed := regexp.MustCompile(`(?m)^ +step: \[(.*)\]$`).FindStringSubmatch(read(t, ".github/workflows/pull-request.yml"))
-	require.NotNil(t, listed)
-	assert.ElementsMatch(t, strings.Fields(run(t, ".ci/run", "", "--list")), strings.Split(listed[1], ", "))
-}
-
-// Otherwise a renamed target would fail only hours into make test-all.
-func TestEverySuiteIsATarget(t *testing.T) {
-	makefile, suites := read(t, "Makefile"), strings.Fields(run(t, ".ci/all", "", "--list"))
-	assert.Contains(t, suites, "soak")
-	for _, suite := range suites {
-		assert.True(t, strings.Contains(makefile, "\n"+suite+":"), "%s is not a make target", suite)
+// A misspelled level would remove a suite from the gate, and a renamed path would silently stop asking for its suite.
+func TestSuitesAreWellFormed(t *testing.T) {
+	paths := sourcePaths(t)
+	for name, suite := range suites(t) {
+		require.Len(t, suite["level"], 1, name)
+		level := suite["level"][0]
+		assert.Contains(t, []string{"gate", "idle", "changed", "nightly", "local", "manual", "record"}, level, name)
+		assert.Equal(t, level == "record", strings.HasPrefix(name, "record-"), name)
+		assert.Equal(t, level == "changed", len(suite["inputs"]) == 1, name)
+		assert.Len(t, suite["about"], 1, name)
+		assert.NotEmpty(t, suite["run"], name)
+		for _, patterns := range suite["paths"] {
+			for pattern := range strings.SplitSeq(patterns, "|") {
+				assert.True(t, slices.ContainsFunc(paths, regexp.MustCompile("^"+pattern).MatchString), "%s: no path matches %s", name, pattern)
+			}
+		}
+		for word := range strings.FieldsSeq(strings.Join(suite["run"], " ")) {
+			if dir, isPackage := strings.CutPrefix(strings.TrimRight(word, ";"), "./"); isPackage && dir != "..." {
+				assert.True(t, slices.Contains(paths, dir), "%s: %s does not exist", name, word)
+			}
+		}
+		for input := range strings.FieldsSeq(strings.Join(suite["inputs"], " ")) {
+			isPattern := strings.ContainsAny(input, "*:")
+			assert.True(t, isPattern || slices.Contains(paths, input), "%s: %s does not exist", name, input)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,31 +26,39 @@ var essentialTests = map[string]string{
 	"test/live/e2e/admin_clients_test.go":               "TestAdminClients",
 	"test/live/e2e/admin_test.go":                       "TestAdmin",
 	"test/live/e2e/printed_test.go":                     "TestPrintedCommands",
-	"test/replay/scenarios/client_log_test.go":          "TestClientLogs",
-	"test/replay/scenarios/properties_test.go":          "TestProperties",
-	"test/replay/scenarios/score_test.go":               "TestScore",
+	"test/replay/scenarios/replay_test.go":              "TestRecordings", // the scoreboard, the properties and the client logs
 	"test/live/soak/soak_test.go":                       "TestSoak",
 }
 
-// command is a shell command, split into words without their quotes.
+// command holds the arguments of a call of the go command.
 type command []string
 
-var shellWord = regexp.MustCompile(`'[^']*'|\S+`)
+// stubGo prints its arguments, separated by tabs, instead of running them. Only go list ./... is real.
+const stubGo = `#!/bin/sh
+if [ "$1" = list ]; then exec go "$@"; fi
+printf 'go'; printf '\t%s' "$@"; echo
+`
 
-// gateCommands returns the commands that the steps of .ci/run would execute.
+// gateCommands returns the go commands of the test suites that .ci/run never skips, with packages as relative paths.
 func gateCommands(t *testing.T) (commands []command) {
-	read(t, "Makefile") // makes it an input of go test's result cache
-	dryRun := exec.Command("make", append([]string{"--dry-run"}, strings.Fields(run(t, ".ci/run", "", "--list"))...)...)
-	dryRun.Dir = root
-	dryRun.Env = append(os.Environ(), "MAKEFLAGS=", "PKG=", "FLAGS=") // ignore the arguments of a make that runs this test
-	output, err := dryRun.CombinedOutput()
-	require.NoError(t, err, "%s", output)
-	for line := range strings.Lines(string(output)) {
-		var c command
-		for _, word := range shellWord.FindAllString(line, -1) {
-			c = append(c, strings.Trim(word, "'"))
+	readScripts(t)
+	stub := filepath.Join(t.TempDir(), "go")
+	require.NoError(t, os.WriteFile(stub, []byte(stubGo), 0o755))
+	for name, suite := range suites(t) {
+		if name == "lint" || !slices.Contains([]string{"gate", "idle"}, suite["level"][0]) {
+			continue
 		}
-		commands = append(commands, c)
+		dryRun := exec.Command("make", "live", "SUITE="+name, "GO="+stub, "BASE_GOFLAGS=-buildvcs=false")
+		dryRun.Dir = root
+		// Ignore the variables of a make that runs this test.
+		dryRun.Env = slices.DeleteFunc(os.Environ(), regexp.MustCompile(`^(MAKEFLAGS|PKG|FLAGS|EXCEPT|SAMPLING)=`).MatchString)
+		output, err := dryRun.CombinedOutput()
+		require.NoError(t, err, "%s", output)
+		for line := range strings.Lines(strings.ReplaceAll(string(output), "github.com/kraftside/kraftside/", "./")) {
+			if arguments, isGo := strings.CutPrefix(strings.TrimSpace(line), "go\t"); isGo {
+				commands = append(commands, strings.Split(arguments, "\t"))
+			}
+		}
 	}
 	return commands
 }
@@ -71,7 +80,7 @@ func (c command) flag(name string) string {
 func (c command) runsInFull(pkg, test string, isLive bool) bool {
 	selected, skipped := c.flag("-run"), c.flag("-skip")
 	isCompiled := slices.Contains(c, "test") && slices.Contains(c, pkg) && (!isLive || strings.Contains(c.flag("-tags"), "e2e"))
-	isNarrowed := slices.Contains(c, "-short") || c.flag("-batches") != "" || strings.Contains(selected+skipped, "/")
+	isNarrowed := slices.Contains(c, "-short") || c.flag("-batches")+c.flag("-properties") != "" || strings.Contains(selected+skipped, "/")
 	if !isCompiled || isNarrowed {
 		return false
 	}
@@ -86,12 +95,20 @@ func TestGateRunsEssentialTests(t *testing.T) {
 		assert.True(t, strings.Contains(source, "\nfunc "+test+"("), "%s is not in %s", test, file)
 		isLive := strings.HasPrefix(source, "//go:build e2e")
 		isRun := slices.ContainsFunc(commands, func(c command) bool { return c.runsInFull(pkg, test, isLive) })
-		assert.True(t, isRun, "no step of .ci/run runs %s in full", test)
+		assert.True(t, isRun, "no suite of .ci/run always runs %s in full", test)
 	}
 }
 
-func TestPropertiesDefaultToEveryRecording(t *testing.T) {
-	declaration := regexp.MustCompile(`flag\.String\("batches", "(.*?)"`).FindStringSubmatch(read(t, "test/replay/scenarios/properties_test.go"))
-	require.NotNil(t, declaration)
-	assert.Equal(t, "*", declaration[1])
+func TestGateRunsEveryPackageOnceWithoutSampling(t *testing.T) {
+	list := exec.Command("go", "list", "./...")
+	list.Dir = root
+	packages, err := list.Output()
+	require.NoError(t, err)
+	commands := slices.DeleteFunc(gateCommands(t), func(c command) bool { return strings.Contains(c.flag("-tags"), "e2e") })
+	var tested []string
+	for _, c := range commands {
+		assert.False(t, slices.Contains(c, "-short") || c.flag("-run") != "" || c.flag("-skip") != "", "%v", c)
+		tested = append(tested, slices.DeleteFunc(c, func(word string) bool { return !strings.HasPrefix(word, "./") })...)
+	}
+	assert.ElementsMatch(t, strings.Fields(strings.ReplaceAll(string(packages), "github.com/kraftside/kraftside/", "./")), tested)
 }

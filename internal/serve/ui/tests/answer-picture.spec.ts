@@ -1,4 +1,4 @@
-// make screenshots
+// make record WHAT=screenshots
 import { says, test, views } from "./common";
 
 test("the picture of the demo's stalled group", async ({ page }) => {

@@ -1,4 +1,4 @@
-// make screenshots
+// make record WHAT=screenshots
 import { accessible, answer, card, expect, link, looks, says, test, verdict } from "./common";
 
 for (const [colorScheme, width] of looks) {

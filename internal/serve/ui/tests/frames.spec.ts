@@ -1,4 +1,4 @@
-// make screenshots
+// make record WHAT=screenshots
 import { expect, test } from "./common";
 
 test("frames per second while dragging", async ({ page }) => {

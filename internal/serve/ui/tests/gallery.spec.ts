@@ -1,4 +1,4 @@
-// make screenshots
+// make record WHAT=screenshots
 import { accessible, expect, test, views } from "./common";
 
 const cluster = process.env.GALLERY ?? "";

@@ -1,4 +1,4 @@
-// make screenshots
+// make record WHAT=screenshots
 // This page is Alertmanager's, so the checks that common.ts makes of the web UI do not apply.
 import { expect, test } from "@playwright/test";
 

@@ -1,4 +1,4 @@
-// make screenshots
+// make record WHAT=screenshots
 import { link, says, test, views } from "./common";
 
 test("the pictures of the manual", async ({ page }) => {

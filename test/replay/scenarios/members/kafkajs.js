@@ -78,9 +78,11 @@ async function execute([command, ...args]) {
       return set(second);
     }
     case "commit":
-      return (commit = first);
+      commit = first;
+      return;
     case "work":
-      return (work = first);
+      work = first;
+      return;
     case "at":
       return special.set(`${first} ${second}`, third);
     case "start":

@@ -72,8 +72,7 @@ func textContent(types ...string) openapi3.Content {
 
 var (
 	localParameter = queryParameter("local", openapi3.NewBoolSchema().WithDefault(false),
-		"Respond for this instance only, without querying its peers. The `Kraftside-Peer` request header, which "+
-			"sidecars send to each other, has the same effect.")
+		"Respond for this instance only, without querying its peers.")
 	bytesParameter = positiveParameter("bytes", 4<<20,
 		"The approximate size limit of the response. The default is also the maximum.")
 	groupParameter = pathParameter("group", "The group ID, percent-encoded.")

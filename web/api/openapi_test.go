@@ -72,8 +72,9 @@ func newDocument(t *testing.T) *openapi3.T {
 		Components: &openapi3.Components{
 			Schemas: s.components, Responses: openapi3.ResponseBodies{},
 			Headers: openapi3.Headers{
-				"Kraftside-Cluster": header("The Kafka cluster ID, once it is known."),
-				"Kraftside-Broker":  header("The ID of the instance's local broker, if it has one."),
+				"Kraftside-Cluster":  header("The Kafka cluster ID, once it is known."),
+				"Kraftside-Protocol": header("The version by which sidecars and the command line recognize an incompatible release."),
+				"Kraftside-Broker":   header("The ID of the instance's local broker, if it has one."),
 			},
 			SecuritySchemes: openapi3.SecuritySchemes{
 				"bearerToken": {Value: &openapi3.SecurityScheme{

@@ -17,12 +17,12 @@ import (
 
 var brokerFlapping = defineForBroker(rule{
 	Kind: "brokerFlapping", Place: rootcause.InCluster, Rank: 50, Problem: "brokerDown",
-	Symptom: brokerIsDown, Needs: engine.Health, Alert: engine.Alerting{Kind: "brokerDown", IsAlwaysSent: true},
+	Symptom: brokerIsDown, Needs: engine.Health, Alert: engine.Alerting{IsAlwaysSent: true},
 	Was:        "kept failing{for}",
 	Supersedes: []engine.Kind{"brokerDown"},
 	Check:      (*diagnosis).checkBrokerFlapping,
 	Manual: engine.Manual{
-		Meaning: "A broker keeps crashing, restarting or freezing. Its notification has the kind `brokerDown`.",
+		Meaning: "A broker keeps crashing, restarting or freezing.",
 		Evidence: "The broker has gone down three times, with at most 10 min between one outage and the next. Rolling " +
 			"restarts do not count. It is critical if partitions were unavailable, or if two groups have stopped with it.",
 		Confirm: "`kraftside history` shows the broker's outages.",

@@ -22,11 +22,11 @@ const severalDown engine.Problem = "brokersDown"
 
 var _ = defineForCluster(rule{
 	Kind: "brokersDown", Place: rootcause.InCluster, Rank: 40, Problem: severalDown,
-	Needs: engine.Health, Alert: engine.Alerting{Kind: "brokerDown"}, Was: "had several brokers down{for}",
+	Needs: engine.Health, Was: "had several brokers down{for}",
 	Check: (*diagnosis).checkBrokersDown,
 	Manual: engine.Manual{
-		Meaning: "Several brokers are down, and partitions are unavailable. They share one notification, which has " +
-			"the kind `brokerDown` and is labeled with the broker that went down first.",
+		Meaning: "Several brokers are down, and partitions are unavailable. They share one notification, which is " +
+			"labeled with the broker that went down first.",
 		Confirm: "`kraftside explain --broker ID` shows how each broker went down.",
 		Fix:     "Start the brokers.",
 	},

@@ -19,8 +19,7 @@ var _ = defineForBroker(rule{
 	Needs: engine.Health | engine.Metadata, Alert: replicationAlert, Was: "had flapping ISRs{for}",
 	Check: (*diagnosis).checkISRFlapping,
 	Manual: engine.Manual{
-		Meaning: "A running broker keeps dropping out of ISRs, or keeps losing its followers. Its notification has " +
-			"the kind `underMinIsr` if it is critical, and otherwise `underReplicated`.",
+		Meaning: "A running broker keeps dropping out of ISRs, or keeps losing its followers.",
 		Evidence: "ISRs that involve the broker have shrunk on 3 occasions, with at most 10 min between one and the " +
 			"next.",
 		Confirm: "The leaders log `Shrinking ISR`.",

@@ -13,8 +13,7 @@ var leaderUnreachable = defineForBroker(rule{
 	Needs: engine.Health | engine.Metadata, Alert: replicationAlert, Was: "had followers out of sync{for}",
 	Check: (*diagnosis).checkLeaderUnreachable,
 	Manual: engine.Manual{
-		Meaning: "Followers cannot replicate from one broker. Its notification has the kind `underMinIsr` if it is " +
-			"critical, and otherwise `underReplicated`.",
+		Meaning: "Followers cannot replicate from one broker.",
 		Evidence: "Several followers have dropped out of the ISRs of the partitions that this broker leads, but are " +
 			"in sync with other leaders.",
 		Confirm: "The followers log `ReplicaFetcher` errors.",

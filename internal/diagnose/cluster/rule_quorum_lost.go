@@ -31,11 +31,10 @@ var _ = defineForCluster(rule{
 
 var brokerUnresponsive = defineForBroker(rule{
 	Kind: "brokerUnresponsive", Place: rootcause.InCluster, Rank: 30, Problem: "brokerDown",
-	Symptom: brokerIsDown, Needs: engine.Health | engine.Metadata | engine.Probes, Alert: engine.Alerting{Kind: "brokerDown"}, Was: "did not respond{for}",
+	Symptom: brokerIsDown, Needs: engine.Health | engine.Metadata | engine.Probes, Was: "did not respond{for}",
 	Check: (*diagnosis).checkBrokerUnresponsive,
 	Manual: engine.Manual{
-		Meaning: "A broker has failed while the controllers have no quorum, so its partitions cannot get new leaders. " +
-			"Its notification has the kind `brokerDown`.",
+		Meaning:  "A broker has failed while the controllers have no quorum, so its partitions cannot get new leaders.",
 		Evidence: "The broker no longer responds to requests.",
 		Confirm:  "`kafka-broker-api-versions.sh` fails for that broker.",
 		Fix:      "Restore the controller quorum first, because the broker cannot start without it.",

@@ -16,7 +16,7 @@ import (
 var reassignmentStuck = defineForBroker(rule{
 	Kind: "reassignmentStuck", Place: rootcause.InCluster, Rank: 70,
 	Symptom: rootcause.OutOfSync, NamesCause: true,
-	Needs: engine.Health | engine.Metadata, Alert: engine.Alerting{IsAlwaysSent: true, CriticalKind: "underMinIsr"}, Was: "had a stuck reassignment{for}",
+	Needs: engine.Health | engine.Metadata, Alert: engine.Alerting{IsAlwaysSent: true}, Was: "had a stuck reassignment{for}",
 	Check: (*diagnosis).checkReassignmentStuck,
 	Manual: engine.Manual{
 		Meaning: "A reassignment cannot finish, because the new replicas on a broker are not catching up. A " +

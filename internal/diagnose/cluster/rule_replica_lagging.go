@@ -20,8 +20,8 @@ import (
 // replication is the problem of a running broker because of which replicas are out of sync.
 const replication engine.Problem = "replication"
 
-// replicationAlert keeps the released alert kinds of the cluster-wide findings that such a problem explains.
-var replicationAlert = engine.Alerting{Kind: "underReplicated", IsAlwaysSent: true, After: catchUpTime, CriticalKind: "underMinIsr"}
+// replicationAlert waits for the replicas to catch up, as they do after any restart.
+var replicationAlert = engine.Alerting{IsAlwaysSent: true, After: catchUpTime}
 
 var replicaLagging = defineForBroker(rule{
 	Kind: "replicaLagging", Place: rootcause.InCluster, Rank: 70, Problem: replication,
@@ -29,8 +29,7 @@ var replicaLagging = defineForBroker(rule{
 	Needs: engine.Health | engine.Metadata, Alert: replicationAlert, Was: "was out of sync{for}",
 	Check: (*diagnosis).checkReplicaLagging,
 	Manual: engine.Manual{
-		Meaning: "A running broker's replicas are out of sync. Its notification has the kind `underMinIsr` if it is " +
-			"critical, and otherwise `underReplicated`.",
+		Meaning: "A running broker's replicas are out of sync.",
 		Evidence: "The broker is missing from the ISRs of several leaders, has not caught up since its restart, or is " +
 			"held back by a replication throttle.",
 		Confirm: "`kraftside explain --broker ID` shows how far behind the broker is.",

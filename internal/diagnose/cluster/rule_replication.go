@@ -16,10 +16,10 @@ import (
 
 var offlinePartitions = defineForCluster(rule{
 	Kind: "offlinePartitions", Place: rootcause.InCluster, Rank: 70,
-	Needs: engine.Health, Alert: engine.Alerting{Kind: "partitionsOffline"}, Was: "had offline partitions{for}",
+	Needs: engine.Health, Was: "had offline partitions{for}",
 	Check: (*diagnosis).checkOfflinePartitions,
 	Manual: engine.Manual{
-		Meaning: "Partitions have no leader. The notification has the kind `partitionsOffline`.",
+		Meaning: "Partitions have no leader.",
 		Confirm: "`kafka-topics.sh --describe --unavailable-partitions` lists them.",
 		Fix:     "Bring an in-sync replica back. An unclean leader election can lose records.",
 	},
@@ -27,11 +27,11 @@ var offlinePartitions = defineForCluster(rule{
 
 var underMinISRPartitions = defineForCluster(rule{
 	Kind: "underMinIsrPartitions", Place: rootcause.InCluster, Rank: 80,
-	Needs: engine.Health, Alert: engine.Alerting{Kind: "underMinIsr"}, Was: "had partitions below min.insync.replicas{for}",
+	Needs: engine.Health, Was: "had partitions below min.insync.replicas{for}",
 	Check: (*diagnosis).checkUnderMinISRPartitions,
 	Manual: engine.Manual{
 		Meaning: "Partitions have fewer in-sync replicas than `min.insync.replicas`, so they reject writes with " +
-			"`acks=all`. The notification has the kind `underMinIsr`.",
+			"`acks=all`.",
 		Confirm: "`kafka-topics.sh --describe --under-min-isr-partitions` lists them.",
 		Fix:     "Check the brokers that are missing from the ISR.",
 	},

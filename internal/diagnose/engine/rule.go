@@ -81,27 +81,22 @@ const (
 	OpenRebalance                     // the rebalance in progress
 )
 
-// Alerting says how the findings of a rule are sent. With the zero value, they are sent under their own kind if they reach
-// notify.severity.
+// Alerting says how the findings of a rule are sent. With the zero value, they are sent if they reach notify.severity.
 type Alerting struct {
-	// Kind replaces the rule's kind in the alert. It keeps a released alert kind that a rule about groups also has.
-	Kind Kind
 	// IsAlwaysSent is set if a warning is sent whatever notify.severity says.
 	IsAlwaysSent bool
 	// SparesPartitions is set if a critical finding does not mean that partitions are unavailable, so that it holds back no group's alert.
 	SparesPartitions bool
-	// After is how long the condition must last to be an incident or an alert, if that is longer than usual.
+	// After is how long a warning's condition must last to be an incident or an alert, if that is longer than usual.
 	After int64
-	// CriticalKind, if set, is the alert kind of a critical finding. The other fields then apply only to warnings.
-	CriticalKind Kind
 }
 
-// For returns how a finding of the given severity is sent.
-func (a Alerting) For(severity Severity) Alerting {
-	if severity == Critical && a.CriticalKind != "" {
-		return Alerting{Kind: a.CriticalKind}
+// Delay returns After for a warning, and 0 for a critical finding.
+func (a Alerting) Delay(severity Severity) int64 {
+	if severity == Critical {
+		return 0
 	}
-	return a
+	return a.After
 }
 
 // Manual is a rule's section of docs/findings.md. Each text holds complete sentences in Markdown. FalseAlarms and

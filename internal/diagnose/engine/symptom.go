@@ -64,5 +64,5 @@ func (f *Finding) OpensAfter() int64 {
 	if f.IsEntrenched {
 		return RoutineOutage
 	}
-	return max(RoutineOutage, f.Rule.Alert.For(f.Severity).After)
+	return max(RoutineOutage, f.Rule.Alert.Delay(f.Severity))
 }

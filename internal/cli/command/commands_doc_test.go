@@ -279,6 +279,8 @@ var jsonOutputs = []struct {
 	{"status", answer.Status{}},
 	{"groups", answer.Groups{}},
 	{"explain", answer.Explanation{}},
+	{"explain --all", answer.ByCause{}},
+	{"topics", answer.Topics{}},
 	{"incidents", answer.IncidentList{}},
 	{"report", api.Report{}},
 	{"history", answer.History{}},
@@ -292,5 +294,6 @@ var jsonOutputs = []struct {
 	{"version", version{}},
 	{"config check", checkedConfig{}},
 	{"notify test", sentSamples{}},
+	{"preflight", kube.Preflight{}},
 	{"upgrade-in-place", kube.Upgrade{}},
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 )
 
 func TestTargets(t *testing.T) {
@@ -18,6 +19,7 @@ func TestTargets(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("token", []byte("secret\r\n"), 0o600))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		protocolversion.Set(w.Header())
 		if r.URL.Path != "/v1/groups" || r.Header.Get("Authorization") != "Bearer secret" {
 			w.WriteHeader(http.StatusNotFound)
 		}
@@ -27,7 +29,6 @@ func TestTargets(t *testing.T) {
 	require.Contains(t, runLine("target add prod --token-file token --server "+server.URL).stdout, "1 target in ")
 	t.Chdir(t.TempDir())
 	require.Contains(t, runLine("groups --target prod -o json").stdout, "payments")
-	require.Contains(t, runLine("ui --target prod").stderr, "this instance's version has no web UI")
 	for line, why := range map[string]string{
 		"groups --target prd":                            "prod",
 		"groups --target prod --server " + server.URL:    "either --target or --server, not both",

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -21,7 +20,7 @@ func ToAPI(i *Incident, now time.Time) api.Incident {
 		Finding: api.Finding{
 			Kind: i.Peak.Kind, Severity: i.Peak.Severity, Confidence: i.Peak.Confidence, Summary: i.Peak.Summary,
 			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, Place: i.Peak.Place,
-			Answer: shortanswer.AnswerToAPI(i.Peak.Answer), Parts: shortanswer.PartsToAPI(i.Peak.Parts),
+			Parts:   i.Peak.Parts,
 			Subject: subject.ToAPI(i.Subject), ExplainedBy: subject.FindingToAPI(i.Peak.ExplainedBy),
 		},
 		Phases: make([]api.IncidentPhase, len(i.Phases)),
@@ -50,16 +49,13 @@ func FromAPI(i *api.Incident) *Incident {
 		Peak: Finding{
 			Kind: f.Kind, Severity: f.Severity, Confidence: f.Confidence, Summary: f.Summary, Evidence: f.Evidence,
 			Remedy: f.Remedy, Place: f.Place, Cause: i.Cause, SharedID: i.SharedID, IsAfterRepair: i.AfterRepair,
-			Parts: shortanswer.PartsFromAPI(f.Parts), ExplainedBy: subject.FindingFromAPI(f.ExplainedBy),
+			Parts: f.Parts, ExplainedBy: subject.FindingFromAPI(f.ExplainedBy),
 		},
 		Impact: Impact{
 			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,
 			Lost: i.Impact.LostMessages, Repeated: i.Impact.RepeatedMessages, Groups: i.Impact.Groups,
 		},
 		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
-	}
-	if f.Answer != nil {
-		out.Peak.Answer = shortanswer.Answer(*f.Answer)
 	}
 	if i.End != nil {
 		out.End = int64(*i.End)

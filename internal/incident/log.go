@@ -224,6 +224,7 @@ func (l *Log) Restore(key string, row []byte) {
 	defer l.mu.Unlock()
 	i := new(Incident)
 	if err := rowvalue.Decode(row, i); err == nil && i.RowKey() == key && len(i.Phases) > 0 {
+		i.restoreParts()
 		l.put(i)
 		delete(l.unsaved, key)
 		return

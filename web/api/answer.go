@@ -1,25 +1,5 @@
 package api
 
-// FindingAnswer is the short form of a finding: what a reader needs first. Its wording may change.
-type FindingAnswer struct {
-	// What says what is wrong, as a sentence without a final period.
-	What string `json:"what"`
-	// Impact is a phrase that can follow What after a comma. It is absent if What says how much is affected.
-	Impact string `json:"impact,omitempty"`
-	// Effects says what clients experience, in complete sentences.
-	Effects string `json:"effects,omitempty"`
-	// Scope names the affected partitions, if there are any.
-	Scope string `json:"scope,omitempty"`
-	// Where says where the fault lies, with the strongest evidence for that.
-	Where string `json:"where,omitempty"`
-	// Why gives the cause, or else the possible causes.
-	Why string `json:"why,omitempty"`
-	// Next is the one step to take next.
-	Next string `json:"next,omitempty"`
-	// Command carries out that step, or a part of it. It is one line for a POSIX shell.
-	Command string `json:"command,omitempty"`
-}
-
 // Answer is what a reader needs to know about a group, most important first. Its text is escaped, and its wording may change.
 type Answer struct {
 	// State is one of these. Later releases may add states.
@@ -38,13 +18,13 @@ type Answer struct {
 	What string `json:"what"`
 	// Impact is the consumer lag, with the time to catch up. It is absent if the lag is not tracked, or if What includes it.
 	Impact string `json:"impact,omitempty"`
-	// Effects is as in [FindingAnswer].
+	// Effects says what clients experience, in complete sentences.
 	Effects string `json:"effects,omitempty"`
 	// Owners names the members that own the affected partitions, if other partitions are not affected.
 	Owners []string `json:"owners,omitempty"`
-	// Where is as in [FindingAnswer].
+	// Where says where the fault lies, with the strongest evidence for that.
 	Where string `json:"where,omitempty"`
-	// Why is as in [FindingAnswer].
+	// Why gives the cause, or else the possible causes.
 	Why string `json:"why,omitempty"`
 	// Exception is as in [Finding].
 	Exception string `json:"exception,omitempty"`
@@ -57,9 +37,9 @@ type Answer struct {
 	Stack string `json:"stack,omitempty"`
 	// LogNotes says what the application's files do not cover.
 	LogNotes []string `json:"logNotes,omitempty"`
-	// Next is as in [FindingAnswer].
+	// Next is the one step to take next.
 	Next string `json:"next,omitempty"`
-	// Command is as in [FindingAnswer].
+	// Command carries out that step, or a part of it. It is one line for a POSIX shell.
 	Command string `json:"command,omitempty"`
 	// Pods names the group's Kubernetes workload, how it was found and its state, or says why none was. It is present only in the output
 	// of explain with --pods.
@@ -72,9 +52,6 @@ type Answer struct {
 	NotSent string `json:"notSent,omitempty"`
 	// Rebalance is present if the last rebalances are the problem, or if nothing is wrong.
 	Rebalance *RebalanceAnswer `json:"rebalance,omitempty"`
-
-	// ShortWhere, ShortWhy and ShortNotChecked implement Shorter. They are empty in a decoded answer.
-	ShortWhere, ShortWhy, ShortNotChecked string `json:"-"`
 }
 
 // NoProblemSeen is the [Answer.State] of a subject whose checks have passed, but whose health was not measured.

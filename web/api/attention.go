@@ -6,8 +6,7 @@ type Attention struct {
 	Count int `json:"count"`
 	// Critical is the number of groups with a critical finding.
 	Critical int `json:"critical,omitempty"`
-	// Warning is the number of groups whose most severe finding is a warning. Instances of earlier releases report neither
-	// number, so the two may add up to less than [Attention.Count].
+	// Warning is the number of groups whose most severe finding is a warning.
 	Warning int `json:"warning,omitempty"`
 	// Explained is the number of groups whose leading finding has [Finding.ExplainedBy]. Within a severity, they are listed last.
 	Explained int `json:"explained,omitempty"`

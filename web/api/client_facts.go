@@ -4,9 +4,9 @@ package api
 type GroupEvidence struct {
 	// Events is as in [BrokerLog].
 	Events []LogEvent `json:"events,omitzero"`
-	// Client holds what the application's logs and thread dumps say. Older instances ignore it.
+	// Client holds what the application's logs and thread dumps say.
 	Client *ClientFacts `json:"client,omitempty"`
-	// Pods holds what Kubernetes says about the consumers. Older instances ignore it.
+	// Pods holds what Kubernetes says about the consumers.
 	Pods *PodFacts `json:"pods,omitempty"`
 }
 
@@ -45,9 +45,9 @@ type ClientEvent struct {
 	IsFinal bool `json:"final,omitempty"`
 	// IsCrash is true if the error ended the process or the consumer's thread.
 	IsCrash bool `json:"crash,omitempty"`
-	// SparesProcess is true if that error ended only the consumer's thread. Older instances ignore it.
+	// SparesProcess is true if that error ended only the consumer's thread.
 	SparesProcess bool `json:"sparesProcess,omitempty"`
-	// IsDeadlocked is true if the JVM reports a deadlock that holds up the thread. Older instances ignore it.
+	// IsDeadlocked is true if the JVM reports a deadlock that holds up the thread.
 	IsDeadlocked bool `json:"deadlocked,omitempty"`
 	// IsAnonymous is true if nothing in the log or the dump identifies the group.
 	IsAnonymous bool `json:"anonymous,omitempty"`

@@ -2,7 +2,7 @@ package api
 
 // Explanation is the response of /v1/explanation: one rebalance and its group, with the text that the CLI prints.
 type Explanation struct {
-	// Answer is what explain shows by default. It is absent if the request selects a rebalance. Older instances omit it.
+	// Answer is what explain shows by default. It is absent if the request selects a rebalance.
 	Answer *Answer `json:"answer,omitempty"`
 	// Words holds the text that the explain command prints.
 	Words Words `json:"words"`

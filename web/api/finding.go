@@ -1,6 +1,8 @@
 package api
 
-// Diagnosis is the result of checking a group or another subject, which is healthy only if Unchecked is empty, Idle is false, every
+import "strings"
+
+// Diagnosis is the result of checking a group or another subject, which is healthy only if no condition is unchecked, it is not idle, every
 // finding has the severity "info", and nothing is related or settling.
 type Diagnosis struct {
 	// Findings lists the group's problems and notable facts, most severe first.
@@ -8,9 +10,7 @@ type Diagnosis struct {
 	// Related lists up to 10 findings that are reported under other subjects but also concern this one, most relevant first. It is
 	// absent if the subject has a problem of its own.
 	Related []RelatedFinding `json:"related,omitempty"`
-	// Unchecked describes each condition that could not be checked, with the reason. Its wording may change.
-	Unchecked []string `json:"unchecked"`
-	// UncheckedConditions holds the parts of each entry of [Diagnosis.Unchecked]. Older instances omit it.
+	// UncheckedConditions lists the conditions that could not be checked.
 	UncheckedConditions []UncheckedCondition `json:"uncheckedConditions,omitempty"`
 	// Idle is true if the group has not been seen to make progress recently, usually because its topics have no traffic.
 	Idle bool `json:"idle,omitempty"`
@@ -22,10 +22,6 @@ type Diagnosis struct {
 	// SettlingIncident is present if the subject has no problem, but this incident is still open, or closed so recently that its alert
 	// may still be firing.
 	SettlingIncident *Incident `json:"settlingIncident,omitempty"`
-	// UsedClientFacts is true if the diagnosis has used the [ClientFacts] of the request.
-	UsedClientFacts bool `json:"usedClientFacts,omitempty"`
-	// UsedPodFacts is true if the instance has used the [PodFacts] of the request.
-	UsedPodFacts bool `json:"usedPodFacts,omitempty"`
 }
 
 // Finding is one problem with a group, a broker, a topic or the cluster, or one notable fact about it.
@@ -69,28 +65,22 @@ type Finding struct {
 	Exception string `json:"exception,omitempty"`
 	// Remedy says what to do: a fix if that is harmless whatever the cause, and otherwise a check. Its wording may change.
 	Remedy string `json:"remedy,omitempty"`
-	// Command is the shell command with which the remedy ends, if it has one.
+	// Command is the shell command that carries out the remedy, or a part of it.
 	Command string `json:"command,omitempty"`
-	// Instruction is the remedy without that command. It is absent if there is no command. Older instances omit it.
-	Instruction string `json:"instruction,omitempty"`
-	// Answer is the short form of the summary, the evidence and the remedy. It is absent in a list of groups. Older instances omit it.
-	Answer *FindingAnswer `json:"answer,omitempty"`
-	// Parts holds the answer as data, for an output that has less room. It is absent in a list of groups. Older instances omit it.
+	// Parts holds the short answer: what is wrong, where, why, and the next step. It is absent in a list of groups.
 	Parts []AnswerPart `json:"parts,omitempty"`
-	// Outlook says how much harm can still be prevented, without a final period. The summary includes it. Its wording may change.
-	Outlook string `json:"outlook,omitempty"`
 	// Differential holds the candidate causes. It is absent for an informational finding, and for a kind that names its
 	// own cause. If a cause is supported, the summary, the evidence and the remedy are about that cause.
 	Differential *Differential `json:"differential,omitempty"`
 	// Comparison holds the scope, the change of members and the attempts of a stall or a crash loop. It is absent for other
-	// findings, and in a list of groups. Older instances omit it.
+	// findings, and in a list of groups.
 	Comparison *Comparison `json:"comparison,omitempty"`
 	// ClientEvent is the position, counted from 1, of the event in the request's [ClientFacts] that the finding rests on.
 	ClientEvent int `json:"clientEvent,omitempty"`
 	// Pods identifies the request's [PodFacts] that the leading cause or the next step rests on.
 	Pods *PodReference `json:"pods,omitempty"`
 	// ManualURL links to the kind's section in the manual, which says how to confirm the finding and lists known false
-	// alarms. Older instances omit it.
+	// alarms.
 	ManualURL string `json:"manualUrl,omitempty"`
 	// Notification says whether a critical finding has been sent. It is absent if the group's instance sends no notifications,
 	// and in a list of groups. A finding that would be critical if a group rule did not ignore the group always has it.
@@ -112,3 +102,6 @@ func (d *Diagnosis) Problem() *Finding {
 	}
 	return &d.Findings[0]
 }
+
+// FullRemedy returns the remedy, followed by its command.
+func (f *Finding) FullRemedy() string { return strings.TrimSpace(f.Remedy + " " + f.Command) }

@@ -67,7 +67,7 @@ type Group struct {
 	// Polled is present if the group is polled instead of read from __consumer_offsets. It then has no stored hash, its
 	// members have no state, and a classic group has no leader.
 	Polled *GroupPoll `json:"polled,omitempty"`
-	// Diagnosis lists what is wrong with the group now. Instances of earlier releases omit it.
+	// Diagnosis lists what is wrong with the group now.
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 	// Baseline is what is normal for the group. It is absent in lists, and until something has been learned.
 	Baseline *Baseline `json:"baseline,omitempty"`

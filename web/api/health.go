@@ -2,7 +2,7 @@ package api
 
 import "github.com/kraftside/kraftside/kafka"
 
-// Health lists the cluster's problems. In a healthy cluster, the lists and counts of problems are empty.
+// Health holds the state of the brokers, the partitions and the quorum. It has no severities: [Status.Findings] says what is a problem.
 type Health struct {
 	// BrokersDown lists the registered brokers that are fenced or shut down.
 	BrokersDown []BrokerDown `json:"brokersDown"`
@@ -26,8 +26,6 @@ type Health struct {
 	Quorum *Quorum `json:"quorum,omitempty"`
 	// MetadataVersion describes how far metadata.version can be raised.
 	MetadataVersion VersionRange `json:"metadataVersion"`
-	// ClocksOff lists the coordinators whose clocks are skewed by at least a minute, sorted by ID.
-	ClocksOff []ClockOff `json:"clocksOff,omitempty"`
 	// Assumed is set if min.insync.replicas is unknown for some topics. It states the assumed value and the reason, as
 	// a sentence without a final period.
 	Assumed string `json:"assumed,omitempty"`
@@ -42,15 +40,6 @@ type BrokerDown struct {
 	Broker kafka.NodeID `json:"broker"`
 	// Since is when the broker went down, or null if that predates the retained history.
 	Since *Time `json:"since"`
-}
-
-// ClockOff is the clock skew of a coordinator. The times of its groups and rebalances are corrected by this amount, so
-// they differ from the record timestamps that the dump command prints.
-type ClockOff struct {
-	// Broker is the broker ID.
-	Broker kafka.NodeID `json:"broker"`
-	// BehindMs is how far the broker's clock is behind the controllers' clock. It is negative if the broker is ahead.
-	BehindMs int64 `json:"behindMs"`
 }
 
 // PartitionCount holds a partition count and lists the first few of those partitions: at most 5, unless documented

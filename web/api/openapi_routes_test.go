@@ -196,7 +196,7 @@ func routes(s *schemas) []route {
 				queryParameter("severity", openapi3.NewStringSchema().WithEnum("critical", "warning"),
 					"Include only incidents that reached this severity."),
 				queryParameter("ended", openapi3.NewBoolSchema(),
-					"Include only incidents that have an `end`. Instances of earlier releases also contribute their open incidents."),
+					"Include only incidents that have an `end`."),
 			),
 			failures: invalid,
 		},

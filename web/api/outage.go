@@ -37,7 +37,7 @@ type Outage struct {
 	// Advice says what to do beforehand to avoid the outage.
 	Advice string `json:"advice"`
 	// Summary describes the outage in one sentence without a final period, and counts the affected groups if the
-	// response is complete and current. It is absent in responses from earlier releases.
+	// response is complete and current.
 	Summary string `json:"summary,omitempty"`
 }
 

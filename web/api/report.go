@@ -13,7 +13,7 @@ type Report struct {
 	// Markdown is the report. Its wording may change.
 	Markdown string `json:"markdown"`
 	// Diagnosis locates the place, the cause and the next step in [Report.Markdown], for a client that has more evidence. It is present
-	// if the report describes one incident. Older instances omit it.
+	// if the report describes one incident.
 	Diagnosis *TextRange `json:"diagnosis,omitempty"`
 	// Story is present for one incident. It lists what happened, oldest first, including the members' departures and returns.
 	Story []StoryEvent `json:"story,omitempty"`

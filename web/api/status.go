@@ -25,7 +25,7 @@ type Status struct {
 	Store *StoreStatus `json:"store"`
 	// Kafka describes the cluster.
 	Kafka KafkaStatus `json:"kafka"`
-	// Health lists the cluster's problems. It is absent if the metadata is unknown or the health check is quarantined.
+	// Health holds the state of the brokers and partitions. It is absent if the metadata is unknown or the health check is quarantined.
 	Health *Health `json:"health,omitempty"`
 	// MetadataFrom is the broker whose sidecar has the freshest metadata and supplied [Status.Kafka] and
 	// [Status.Health]. It is absent if that is the queried instance.
@@ -37,7 +37,7 @@ type Status struct {
 	// Busiest lists up to 10 groups with more than one epoch bump in the last 15 minutes, most bumps first.
 	Busiest []BusyGroup `json:"busiest"`
 	// Findings lists the problems of the cluster and its brokers, most severe first. It omits those that another one explains, and
-	// is absent if there are none. Releases up to 0.5.0 report only [Status.Health].
+	// is absent if there are none.
 	Findings []Finding `json:"findings,omitempty"`
 	// Attention summarizes the groups that have a critical finding or a warning. It is absent if there are none.
 	Attention *Attention `json:"attention,omitempty"`

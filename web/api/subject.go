@@ -33,7 +33,7 @@ type AffectedGroups struct {
 type SubjectDiagnosis struct {
 	// Subject is the broker, the topic or the cluster.
 	Subject Subject `json:"subject"`
-	// Hosts lists the host names that a broker advertises. Older instances omit it.
+	// Hosts lists the host names that a broker advertises.
 	Hosts []string `json:"hosts,omitempty"`
 	// Traffic is as in [Topic]. It is absent for other subjects.
 	Traffic *TopicTraffic `json:"traffic,omitempty"`

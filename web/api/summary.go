@@ -28,7 +28,6 @@ type Summary struct {
 	OutdatedTopics []string `json:"outdatedTopics,omitempty"`
 	// Health is critical or warning if the group has a problem, and unknown if some checks could not run. Otherwise it is
 	// healthy, or info if something about the group needs a remark. A group that a rule ignores is healthy or ignored.
-	// Earlier releases omit it.
 	Health string `json:"health,omitempty"`
 	// Keywords lists the subscribed topics, and the members' client IDs, instance IDs and hosts. It is present only on request.
 	Keywords []string `json:"keywords,omitempty"`

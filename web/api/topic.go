@@ -16,9 +16,9 @@ type Topic struct {
 	// Groups holds the sorted IDs of the subscribing groups in the whole cluster.
 	Groups []string `json:"groups"`
 	// OffsetsOnlyGroups holds the sorted IDs of the groups that have offsets in the topic, but no member that subscribes to it.
-	// Their consumers may be stopped, or assign partitions manually. Releases up to 0.5.0 do not report these groups.
+	// Their consumers may be stopped, or assign partitions manually.
 	OffsetsOnlyGroups []string `json:"offsetsOnlyGroups,omitempty"`
-	// Traffic describes the writes. It is absent if the instance reads no log end offsets, and older instances omit it.
+	// Traffic describes the writes. It is absent if the instance reads no log end offsets.
 	Traffic *TopicTraffic `json:"traffic,omitempty"`
 	// Size is present if the request has the parameter measure, and the instance can read logs or query brokers.
 	Size *TopicSize `json:"size,omitempty"`

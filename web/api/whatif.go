@@ -4,7 +4,7 @@ package api
 //
 // P is either Prediction or its encoded form.
 type Whatif[P any] struct {
-	// Safety is the verdict. Only the first page has it, unless the request is local. Releases up to 0.5.0 omit it.
+	// Safety is the verdict. Only the first page has it, unless the request is local.
 	Safety *Safety `json:"safety,omitempty"`
 	// Copying is present on the first page if the plan adds replicas.
 	Copying *Copying `json:"copying,omitempty"`
@@ -14,8 +14,7 @@ type Whatif[P any] struct {
 	// It accompanies [Whatif.Checks].
 	EmptyPartitions map[string]int `json:"emptyPartitions,omitempty"`
 	Harm
-	// DeletedTopics has an entry for each topic that the plan deletes, sorted by name. Every page repeats it. Releases up to
-	// 0.5.0 omit it.
+	// DeletedTopics has an entry for each topic that the plan deletes, sorted by name. Every page repeats it.
 	DeletedTopics []DeletedTopic `json:"deletedTopics,omitempty"`
 	// Groups lists the groups that the plan affects, sorted by ID.
 	Groups []P `json:"groups"`

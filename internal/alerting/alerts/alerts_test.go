@@ -179,7 +179,7 @@ func TestCoordinatorMove(t *testing.T) {
 			return &api.Diagnosis{Findings: []api.Finding{{Kind: "stuck", Severity: severity}}}
 		}
 		require.Equal(t, notify.Unknown, ownerReports(nil, errors.New("no response")))
-		require.Equal(t, notify.Unknown, ownerReports(&api.Diagnosis{Unchecked: []string{"lag"}}, nil))
+		require.Equal(t, notify.Unknown, ownerReports(&api.Diagnosis{UncheckedConditions: []api.UncheckedCondition{{Condition: "lag"}}}, nil))
 		require.Equal(t, notify.Ended, ownerReports(&api.Diagnosis{}, nil))
 		require.Equal(t, notify.Ended, ownerReports(nil, nil), "the group was deleted")
 		for _, severity := range []string{"warning", "critical"} {

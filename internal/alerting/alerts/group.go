@@ -245,7 +245,7 @@ func (o *Observation) findingStatus(ctx context.Context, a *notify.Alert) notify
 			return notify.Ended
 		}
 		return notify.Continues
-	case len(d.Unchecked) > a.Unchecked || hasClusterProblem(d):
+	case len(d.UncheckedConditions) > a.Unchecked || hasClusterProblem(d):
 		return notify.Unknown
 	}
 	return notify.Ended
@@ -256,10 +256,7 @@ func tell(a *notify.Alert, i *incident.Incident) {
 	f := &i.Peak
 	a.Incident, a.Outcome, a.CurrentKind, a.Confidence, a.Place = i.ID, string(i.Outcome), f.Kind, f.Confidence, f.Place
 	ended := convert.Incident(i, time.Time{})
-	parts := f.Parts
-	if parts == nil {
-		parts = shortanswer.LegacyParts(shortanswer.Answer(describe.IncidentAnswer(&ended)))
-	}
+	parts := describe.Parts(&ended.Finding)
 	a.Answer, a.Explain, a.ManualURL = slices.Clone(parts.Only(shortanswer.Suspect, shortanswer.Why)), "", diagnose.Kind(f.Kind).ManualURL()
 	a.ExplainsMore = false
 	a.Answer.Add(shortanswer.What, shortanswer.Essential, describe.Story(&ended)+describePeak(&i.Impact))

@@ -26,7 +26,7 @@ func newDifferential(r *rootcause.Result) *api.Differential {
 
 // omitCandidates shortens a finding for a list of groups.
 func omitCandidates(f *api.Finding) {
-	f.Answer, f.Parts, f.Comparison = nil, nil, nil
+	f.Parts, f.Comparison = nil, nil
 	if f.Differential != nil {
 		f.Differential.Candidates = nil
 	}

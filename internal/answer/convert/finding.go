@@ -3,7 +3,6 @@ package convert
 import (
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -19,10 +18,9 @@ func newMessageCount(f *diagnose.Finding) *api.MessageCount {
 
 // Diagnosis converts a report to its API form.
 func Diagnosis(r diagnose.Report) *api.Diagnosis {
-	d := &api.Diagnosis{Findings: make([]api.Finding, len(r.Findings)), Unchecked: []string{}, Idle: r.Idle}
+	d := &api.Diagnosis{Findings: make([]api.Finding, len(r.Findings)), Idle: r.Idle}
 	d.SilentTopics = (*api.SilentTopics)(r.SilentTopics)
 	for _, u := range r.Unchecked {
-		d.Unchecked = append(d.Unchecked, u.String())
 		d.UncheckedConditions = append(d.UncheckedConditions, api.UncheckedCondition(u))
 	}
 	for i := range r.Findings {
@@ -50,18 +48,14 @@ func BriefDiagnosis(r diagnose.Report) *api.Diagnosis {
 }
 
 func newFinding(f *diagnose.Finding) api.Finding {
-	out := api.Finding{
+	return api.Finding{
 		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
 		Members: f.Members, Since: api.TimeOf(f.Since), SinceIsBound: f.SinceIsBound, Messages: newMessageCount(f),
-		Background: f.Background, Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Text.Remedy, ManualURL: f.Kind.ManualURL(),
+		Background: f.Background, Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Instruction, ManualURL: f.Kind.ManualURL(),
 		Differential: newDifferential(f.Differential), Place: string(f.Place), PlaceEvidence: f.PlaceEvidence,
-		Notification: ignoredByRule(f), Command: f.Command, Answer: shortanswer.AnswerToAPI(f.Answer), Outlook: f.Outlook(),
+		Notification: ignoredByRule(f), Command: f.Command,
 		Subject: subject.ToAPI(f.Subject), ExplainedBy: subject.FindingToAPI(f.ExplainedBy), AffectedGroups: newAffectedGroups(f),
-		ClientEvent: f.ClientEvent, Pods: PodReference(f.Pods), Parts: shortanswer.PartsToAPI(f.Parts),
+		ClientEvent: f.ClientEvent, Pods: PodReference(f.Pods), Parts: f.Parts,
 		Comparison: newComparison(f.Comparison),
 	}
-	if f.Command != "" {
-		out.Instruction = f.Instruction
-	}
-	return out
 }

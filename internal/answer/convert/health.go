@@ -1,8 +1,6 @@
 package convert
 
 import (
-	"maps"
-	"slices"
 	"strconv"
 
 	"github.com/kraftside/kraftside/image"
@@ -29,9 +27,6 @@ func Health(v *pipeline.View, h *health.Health) *api.Health {
 		out.OffsetsUnderMinISR = new(countOf(&h.OffsetsUnderMinISR))
 	}
 	state := cluster.NewState(v, h)
-	for _, id := range slices.Sorted(maps.Keys(state.ClocksBehind)) {
-		out.ClocksOff = append(out.ClocksOff, api.ClockOff{Broker: id, BehindMs: state.ClocksBehind[id]})
-	}
 	if h.AssumedMinISR {
 		out.Assumed = assumedMinISR(v)
 	}

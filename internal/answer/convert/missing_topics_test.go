@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -60,7 +61,7 @@ func TestGroupReadBeforeItsTopic(t *testing.T) {
 				report := diagnose.NewChecker(v, c.Now(), nil, nil).Check(g)
 				found := slices.ContainsFunc(report.Findings, func(f diagnose.Finding) bool { return f.Kind == "topicMissing" })
 				require.Equal(t, want, found, report)
-				require.Equal(t, !want, slices.Contains(Diagnosis(report).Unchecked, newTopics), report)
+				require.Equal(t, !want, slices.Contains(describe.Unchecked(Diagnosis(report)), newTopics), report)
 				require.Equal(t, want, SingleGroup(v, g).MissingTopics != nil)
 			}
 			c.Groups(0, test.records...)

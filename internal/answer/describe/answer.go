@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
@@ -16,15 +15,22 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Shorter returns the answer with less evidence in Where and Why, and no reasons in NotChecked, for an output that lacks room. It
-// has an effect only on a result of NewAnswer.
-func Shorter(a *api.Answer) api.Answer {
-	short := *a
-	short.Where, short.Why = cmp.Or(a.ShortWhere, a.Where), cmp.Or(a.ShortWhy, a.Why)
-	if a.NotChecked != "" {
-		short.NotChecked = cmp.Or(a.ShortNotChecked, a.NotChecked)
+// Shorter returns the answer about a group with less evidence in Where and Why, and no reasons in NotChecked, for an output that
+// lacks room. g may be nil.
+func Shorter(a api.Answer, g *api.Group, clock humanize.Clock) api.Answer {
+	if g == nil || g.Diagnosis == nil {
+		return a
 	}
-	return short
+	if state, lead := standingOf(g); state == hasProblem || state == isInDoubt {
+		parts, date := Parts(lead), datingOf(clock)
+		why, _ := parts.Only(shortanswer.Suspect, shortanswer.Why).Shorter(shortanswer.OtherGuess)
+		a.Where = humanize.Escape(parts.UpTo(shortanswer.Essential).Text(shortanswer.Where, date))
+		a.Why = humanize.Escape(why.Reason(date))
+	}
+	if a.NotChecked != "" {
+		a.NotChecked = cmp.Or(describeUnchecked(g.Diagnosis), a.NotChecked)
+	}
+	return a
 }
 
 // AnswerFacts holds what an Answer is built from.
@@ -61,8 +67,6 @@ func Answer(clock humanize.Clock, facts *AnswerFacts) *api.Answer {
 	case state == isNotCurrent:
 		a.What = "The current state of " + name + " is not known."
 		describeLastKnown(a, clock, g)
-	case state == isUndiagnosed:
-		a.What, a.NotChecked = "The health of "+name+" is not known.", "the instance is too old to diagnose groups"
 	default:
 		describeCalm(a, g, date)
 	}
@@ -80,11 +84,10 @@ func Answer(clock humanize.Clock, facts *AnswerFacts) *api.Answer {
 }
 
 func describeFinding(a *api.Answer, g *api.Group, f *api.Finding, date shortanswer.Dating) {
-	s := shortOf(f)
+	parts := Parts(f)
+	s := parts.Answer(date)
 	a.State, a.Kind, a.What = f.Severity, f.Kind, humanize.Escape(s.What)+didYouMean(g, f)+"."
-	if f.Outlook != "" {
-		a.What += " " + humanize.Escape(f.Outlook) + "."
-	}
+	a.What = shortanswer.Join(a.What, humanize.Escape(parts.Text(shortanswer.Remark, date)))
 	saysDuration := s.Impact != "" && g.Lag != nil && g.Lag.State == lag.Stalled.String() && f.Kind != "crashLoop"
 	saysLag := s.Impact == "" && f.Messages != nil && diagnose.Kind(f.Kind).Problem() == incident.Progress
 	if a.Impact, a.Owners = "", describeOwners(g, f); !saysLag {
@@ -93,24 +96,20 @@ func describeFinding(a *api.Answer, g *api.Group, f *api.Finding, date shortansw
 	a.Where, a.Why, a.Exception = humanize.Escape(s.Where), humanize.Escape(s.Why), humanize.Escape(f.Exception)
 	a.Next, a.Command, a.NotSent = humanize.Escape(s.Next), humanize.Escape(s.Command), WhyNotSent(f)
 	a.Effects = humanize.Escape(s.Effects)
-	parts := partsOf(f)
-	why, _ := parts.Only(shortanswer.Suspect, shortanswer.Why).Shorter(shortanswer.OtherGuess)
-	a.ShortWhere = humanize.Escape(parts.UpTo(shortanswer.Essential).Text(shortanswer.Where, date))
-	a.ShortWhy = humanize.Escape(why.Reason(date))
 }
 
 // describeCalm describes a diagnosed group that has no problem.
 func describeCalm(a *api.Answer, g *api.Group, date shortanswer.Dating) {
 	d, name := g.Diagnosis, humanize.Name(g.Group)
 	a.Impact = describeImpact(g, true)
-	a.NotChecked, a.ShortNotChecked = humanize.Escape(strings.Join(d.Unchecked, "; ")), describeUnchecked(d)
+	a.NotChecked = NotChecked(d)
 	state, lead := standingOf(g)
 	switch {
 	case state == isIgnored:
 		a.State, a.What, a.NotSent = "ignored", name+" is ignored by a group rule.", WhyNotSent(lead)
 	case state == isInDoubt:
 		describeFinding(a, g, lead, date)
-		a.Also = append(a.Also, reservations(d)...)
+		a.Also = append(a.Also, reservations(d, date)...)
 		return
 	case state == isPartlyChecked:
 		a.What = "No problem was found in " + name + ", but some checks could not run."
@@ -128,13 +127,13 @@ func describeCalm(a *api.Answer, g *api.Group, date shortanswer.Dating) {
 		a.State, a.What = "ok", name+" is healthy."
 	}
 	if f := remarkOf(d); f != nil {
-		a.Also = []string{humanize.Escape(shortOf(f).What) + didYouMean(g, f) + "."}
+		a.Also = []string{what(f, date) + didYouMean(g, f) + "."}
 		if !g.Ignored {
-			a.Next = humanize.Escape(shortOf(f).Next)
+			a.Next = humanize.Escape(Parts(f).Text(shortanswer.Next, date))
 		}
 	}
 	if state == isImplicated { // the reservations include any silent topic
-		a.State, a.Also = "info", append(reservations(d), a.Also...)
+		a.State, a.Also = "info", append(reservations(d, date), a.Also...)
 		return
 	}
 	describeSilentTopics(a, d.SilentTopics, state == isIdle)
@@ -151,11 +150,11 @@ func otherProblems(lead *api.Finding, others []api.Finding, date shortanswer.Dat
 		if f.Severity == string(diagnose.Info) || !isOtherLoss && !hasOwnCause && f.Differential != nil || len(all) == maxAlso {
 			continue
 		}
-		s := shortOf(f)
-		if s.What += "."; hasOwnCause && f.Answer != nil {
-			s.What += " " + partsOf(f).UpTo(shortanswer.OtherGuess).Reason(date)
+		sentence := what(f, date) + "."
+		if hasOwnCause {
+			sentence = shortanswer.Join(sentence, humanize.Escape(shortanswer.Parts(f.Parts).UpTo(shortanswer.OtherGuess).Reason(date)))
 		}
-		all = append(all, humanize.Escape(s.What))
+		all = append(all, sentence)
 	}
 	return all
 }
@@ -184,13 +183,13 @@ func needsEpisode(f *api.Finding, e *api.Episode) bool {
 
 // describeImpact returns the lag in messages and in time, and how long it will take to catch up.
 func describeImpact(g *api.Group, withAge bool) string {
-	l, isAboutLag := g.Lag, func(u shortanswer.Unchecked) bool { return u.Condition == shortanswer.ConsumerLag }
+	l, isAboutLag := g.Lag, func(u api.UncheckedCondition) bool { return u.Condition == shortanswer.ConsumerLag }
 	switch {
 	case l == nil:
 		return ""
 	case l.Messages == nil || l.AgeMs == nil || l.MinAgeMs == nil:
 		return "not known"
-	case *l.Messages == 0 && (len(g.Unread) > 0 || l.UncommittedPartitions > 0 || slices.ContainsFunc(uncheckedOf(g.Diagnosis), isAboutLag)):
+	case *l.Messages == 0 && (len(g.Unread) > 0 || l.UncommittedPartitions > 0 || slices.ContainsFunc(g.Diagnosis.UncheckedConditions, isAboutLag)):
 		return "none where it could be measured"
 	case *l.Messages == 0 && l.Problem == "" && slices.ContainsFunc(l.Partitions, isLeftBehind):
 		return "none in the subscribed topics"

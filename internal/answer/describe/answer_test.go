@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -40,12 +41,14 @@ func TestSymptomsOfOneProblemAreOneAnswer(t *testing.T) {
 	finding := func(kind, cause string) api.Finding {
 		return api.Finding{
 			Kind: kind, Severity: "critical", Partitions: api.Assignment{"orders": {0}}, Differential: &api.Differential{Cause: api.OrNull(cause)},
-			Answer: &api.FindingAnswer{What: kind, Why: "Because " + cause + ". Evidence."},
+			Parts: []api.AnswerPart{
+				{Role: "what", Text: kind}, {Role: "why", Text: "Because " + cause + "."}, {Role: "why", Priority: shortanswer.Evidence, Text: "Evidence."},
+			},
 		}
 	}
 	a := answerFor(stalledGroup(finding("stuck", "quota"), finding("rebalanceStorm", "quota"), finding("crashLoop", ""),
 		finding("messagesLost", ""), finding("memberTimeouts", "coordinatorFault")))
-	assert.EqualExportedValues(t, &api.Answer{
+	assert.Equal(t, &api.Answer{
 		State: "critical", Kind: "stuck", What: "stuck.", Impact: "9 messages, 1 min; about 2 min to catch up", Owners: []string{"a (10.0.0.1)"},
 		Why: "Because quota. Evidence.", Also: []string{"messagesLost.", "memberTimeouts. Because coordinatorFault."},
 	}, a)
@@ -60,7 +63,7 @@ func TestAnswerShowsARebalanceOnlyIfItMatters(t *testing.T) {
 
 func TestAnswerIsOKOnlyIfEverythingWasChecked(t *testing.T) {
 	unchecked, outdated := stalledGroup(), stalledGroup()
-	unchecked.Diagnosis.Unchecked, outdated.NotCurrent = []string{"consumer lag"}, make([]api.NotCurrent, 1)
+	unchecked.Diagnosis.UncheckedConditions, outdated.NotCurrent = make([]api.UncheckedCondition, 1), make([]api.NotCurrent, 1)
 	for _, c := range []struct {
 		want string
 		g    *api.Group
@@ -72,7 +75,7 @@ func TestAnswerIsOKOnlyIfEverythingWasChecked(t *testing.T) {
 	}
 }
 
-func TestAnswerOfAnEarlierRelease(t *testing.T) {
+func TestAnswerOfAFindingWithoutParts(t *testing.T) {
 	a := answerFor(stalledGroup(api.Finding{Kind: "stuck", Severity: "warning", Summary: "g hangs", Place: "cluster", Remedy: "Wait."}))
 	assert.Equal(t, []string{"g hangs.", "In the cluster.", "Wait."}, []string{a.What, a.Where, a.Next})
 }
@@ -119,7 +122,7 @@ func TestLagCountsTheMessagesOfADroppedTopic(t *testing.T) {
 	dropped := func(severity, kind string, subscribed int64) *api.Group {
 		g := stalledGroup(api.Finding{
 			Kind: kind, Severity: severity, Partitions: api.Assignment{"payments": {0, 1}},
-			Answer: &api.FindingAnswer{What: kind, Impact: "with 454 messages waiting"},
+			Parts: shortanswer.Answer{What: kind, Impact: "with 454 messages waiting"}.Parts(),
 		})
 		g.Lag.State, g.Lag.Messages = "keepsUp", &subscribed
 		for i, messages := range []int64{400, 54, 7} {

@@ -15,7 +15,7 @@ import (
 func findingLines(t *display.Text, g *api.Group) (all []wording.LabeledLine) {
 	d := g.Diagnosis
 	if d == nil {
-		return []wording.LabeledLine{{Label: "not checked", Line: "the instance is too old to diagnose groups"}}
+		return nil
 	}
 	add := func(label, line string) {
 		if line != "" {
@@ -35,7 +35,7 @@ func findingLines(t *display.Text, g *api.Group) (all []wording.LabeledLine) {
 		add("  evidence", humanize.Escape(f.Evidence))
 		add("  exception", humanize.Escape(f.Exception))
 		describeCause(f, add)
-		if add("  next", humanize.Escape(instructionOf(f))); f.Command != "" {
+		if add("  next", humanize.Escape(f.Remedy)); f.Command != "" {
 			add("  command", display.Prompt+humanize.Escape(f.Command))
 		}
 		add("  not sent", WhyNotSent(f))
@@ -44,10 +44,10 @@ func findingLines(t *display.Text, g *api.Group) (all []wording.LabeledLine) {
 		}
 	}
 	switch state, _ := standingOf(g); {
-	case len(d.Unchecked) > 0:
-		add("not checked", humanize.Escape(strings.Join(d.Unchecked, "; ")))
+	case len(d.UncheckedConditions) > 0:
+		add("not checked", NotChecked(d))
 	case state == isImplicated:
-		add("also", strings.Join(reservations(d), " "))
+		add("also", strings.Join(reservations(d, datingOf(t.Clock)), " "))
 	case state == isHealthy:
 		noLag := g.Lag != nil && g.Lag.Messages != nil && *g.Lag.Messages == 0
 		add("healthy", wording.Healthy(noLag && len(g.Members) > 0 && g.Type != "share"))

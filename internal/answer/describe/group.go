@@ -37,7 +37,7 @@ func verdictLines(t *display.Text, g *api.Group) []string {
 		return []string{label + ": " + wording.NoHash(g.Type == "classic", h.Stored != nil)}
 	}
 	topics := g.SubscribedTopics
-	if len(g.OutdatedTopics) > 0 { // earlier releases do not report them
+	if len(g.OutdatedTopics) > 0 {
 		topics = g.OutdatedTopics
 	}
 	v := wording.ExplainVerdict(h.Verdict, *cmp.Or(h.Reason, new("")),

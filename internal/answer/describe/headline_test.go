@@ -40,7 +40,7 @@ func TestCostStatesOnlyProvenLagGrowth(t *testing.T) {
 }
 
 func TestFirstStartFitsIntoTheHeadline(t *testing.T) {
-	golden, err := os.ReadFile("../../internal/diagnose/group/testdata/offsetResetApplied.txt")
+	golden, err := os.ReadFile("../../diagnose/group/testdata/offsetResetApplied.txt")
 	require.NoError(t, err)
 	sample := regexp.MustCompile(`g (had no committed offset in )[^,]+(, so auto.offset.reset decided .*)`).FindSubmatch(golden)
 	summary := "older-messages " + string(sample[1]) + "older-messages-in 0" + string(sample[2])

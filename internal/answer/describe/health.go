@@ -59,7 +59,7 @@ func (h *headline) isSettled(g *api.Group) bool {
 	if g == nil {
 		return false
 	}
-	if state, _ := standingOf(g); state == hasProblem || state == isNotCurrent || state == isUndiagnosed {
+	if state, _ := standingOf(g); state == hasProblem || state == isNotCurrent {
 		return false
 	}
 	inEpisode := h.Episode != nil &&

@@ -27,7 +27,9 @@ func TestHeadlineOfAGroupWithoutProblems(t *testing.T) {
 		"costly long ago":  {48 * time.Hour, 45_000, nil, "g is healthy."},
 		"first start": {time.Hour, 0, func(g *api.Group) { g.Diagnosis.Findings = []api.Finding{reset} },
 			"g is healthy. g had no committed offset."},
-		"unchecked": {time.Hour, 0, func(g *api.Group) { g.Diagnosis.Unchecked = []string{"consumer lag (no offsets)"} },
+		"unchecked": {time.Hour, 0, func(g *api.Group) {
+			g.Diagnosis.UncheckedConditions = []api.UncheckedCondition{{Condition: "consumer lag", Reason: "no offsets"}}
+		},
 			"No problem was found in g, but consumer lag could not be checked."},
 		"in doubt": {time.Hour, 0, func(g *api.Group) { g.Diagnosis.Findings = []api.Finding{between} }, "g is between commits."},
 		"ignored": {time.Hour, 0, func(g *api.Group) {

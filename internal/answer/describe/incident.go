@@ -52,7 +52,7 @@ func recentIncident(clock humanize.Clock, incidents []api.Incident) string {
 // Story returns a sentence, without a final period, that says what happened. It is in the past tense unless the incident is ongoing.
 func Story(i *api.Incident) string {
 	if i.Ongoing {
-		return humanize.Escape(shortOf(&i.Finding).What)
+		return what(&i.Finding, shortanswer.Absolute)
 	}
 	return subject.OfIncident(i).Title() + " " + predicate(i)
 }
@@ -85,8 +85,8 @@ func predicate(i *api.Incident) string {
 const repairTime = 60_000
 
 // IncidentAnswer returns the short form of the incident's finding, for a reader at any later time.
-func IncidentAnswer(i *api.Incident) api.FindingAnswer {
-	return api.FindingAnswer(partsOf(&i.Finding).Lasting().Answer(shortanswer.Absolute))
+func IncidentAnswer(i *api.Incident) shortanswer.Answer {
+	return Parts(&i.Finding).Lasting().Answer(shortanswer.Absolute)
 }
 
 // endReasons qualifies the end of an incident from which the group did not recover.

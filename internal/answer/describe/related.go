@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -90,17 +91,17 @@ func SetSettlingIncident(d *api.Diagnosis, incidents []api.Incident, now time.Ti
 }
 
 // reservations returns a sentence for each reason not to reassure the reader about a subject that has no problem of its own.
-func reservations(d *api.Diagnosis) (all []string) {
+func reservations(d *api.Diagnosis, date shortanswer.Dating) (all []string) {
 	if i := d.SettlingIncident; i != nil {
 		all = append(all, "It recently "+predicate(i)+", and its recovery is not confirmed yet.")
 	}
-	return append(all, describeRelated(d.Related)...)
+	return append(all, describeRelated(d.Related, date)...)
 }
 
 // describeRelated returns a sentence for each of the first few findings.
-func describeRelated(all []api.RelatedFinding) (sentences []string) {
+func describeRelated(all []api.RelatedFinding, date shortanswer.Dating) (sentences []string) {
 	for i := range min(len(all), maxAlso) {
-		sentences = append(sentences, humanize.Escape(shortOf(&all[i].Finding).What)+". "+pointerTo(&all[i]))
+		sentences = append(sentences, what(&all[i].Finding, date)+". "+pointerTo(&all[i]))
 	}
 	return sentences
 }

@@ -16,7 +16,6 @@ type standing uint8
 const (
 	hasProblem      standing = iota // a finding is critical or a warning
 	isNotCurrent                    // the data is outdated
-	isUndiagnosed                   // the instance is too old to diagnose groups
 	isIgnored                       // a finding may be informational only because a group rule ignores the group
 	isInDoubt                       // an informational finding keeps the group from being called healthy
 	isPartlyChecked                 // no problem was found, but some checks could not run
@@ -31,17 +30,15 @@ func standingOf(g *api.Group) (_ standing, lead *api.Finding) {
 	switch {
 	case d.Problem() != nil:
 		return hasProblem, d.Problem()
-	case len(g.NotCurrent) > 0:
+	case len(g.NotCurrent) > 0 || d == nil:
 		return isNotCurrent, nil
-	case d == nil:
-		return isUndiagnosed, nil
 	case g.Ignored && remarkOf(d) != nil:
 		return isIgnored, remarkOf(d)
 	}
 	switch doubt := slices.IndexFunc(d.Findings, func(f api.Finding) bool { return isDoubtedBy(g, f) }); {
 	case doubt >= 0:
 		return isInDoubt, &d.Findings[doubt]
-	case len(d.Unchecked) > 0:
+	case len(d.UncheckedConditions) > 0:
 		return isPartlyChecked, nil
 	case d.Idle:
 		return isIdle, nil
@@ -78,7 +75,7 @@ func Health(g *api.Group) string {
 		return "healthy"
 	case g.Ignored:
 		return "ignored"
-	case state == isIdle, state == isImplicated, state == isInDoubt && len(g.Diagnosis.Unchecked) == 0:
+	case state == isIdle, state == isImplicated, state == isInDoubt && len(g.Diagnosis.UncheckedConditions) == 0:
 		return "info"
 	}
 	return "unknown"

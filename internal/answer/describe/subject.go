@@ -2,7 +2,6 @@ package describe
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -22,20 +21,21 @@ func AffectedGroups(a *api.AffectedGroups) string {
 // SetAnswer selects the answer from the diagnosis and the incidents, for a reader with the given clock.
 func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
 	var a api.Answer
+	date := datingOf(clock)
 	lead, related, earlier := d.Diagnosis.Problem(), d.Diagnosis.Related, d.Incidents
 	switch {
 	case lead != nil:
 		describeSubjectFinding(&a, lead, clock)
-		a.Also = summarize(d.Diagnosis.Findings[1:])
+		a.Also = summarize(d.Diagnosis.Findings[1:], date)
 	case len(related) > 0 && !isRemark(&related[0]):
 		f := &related[0].Finding
 		describeSubjectFinding(&a, f, clock)
-		if f.Answer == nil { // a list of groups has only the summary, which names the cause, and the full texts
-			a.Why, a.ShortWhy, a.Next, a.Command = "", "", humanize.Escape(instructionOf(f)), humanize.Escape(f.Command)
+		if f.Parts == nil { // a list of groups has only the summary, which names the cause, and the full texts
+			a.Why = ""
 		}
-		a.Also = append([]string{"This is reported under " + ownerOf(&related[0]) + ". " + pointerTo(&related[0])}, describeRelated(related[1:])...)
+		a.Also = append([]string{"This is reported under " + ownerOf(&related[0]) + ". " + pointerTo(&related[0])}, describeRelated(related[1:], date)...)
 	default:
-		a, earlier = calmAnswer(d), withoutSettling(&d.Diagnosis, earlier)
+		a, earlier = calmAnswer(d, date), withoutSettling(&d.Diagnosis, earlier)
 	}
 	if cause := explainedByOthers(lead); cause != "" {
 		a.Also = append(a.Also, cause)
@@ -52,24 +52,24 @@ func describeSubjectFinding(a *api.Answer, f *api.Finding, clock humanize.Clock)
 }
 
 // summarize returns a sentence for each of the first few findings.
-func summarize(all []api.Finding) (sentences []string) {
+func summarize(all []api.Finding, date shortanswer.Dating) (sentences []string) {
 	for i := range min(len(all), maxAlso) {
-		sentences = append(sentences, humanize.Escape(shortOf(&all[i]).What)+".")
+		sentences = append(sentences, what(&all[i], date)+".")
 	}
 	return sentences
 }
 
 // calmAnswer returns the answer for a subject without a problem. It is never "ok", because no check measures whether writes are slow
 // or fail.
-func calmAnswer(d *api.SubjectDiagnosis) api.Answer {
-	id, remarks := subject.FromAPI(&d.Subject), slices.Concat(reservations(&d.Diagnosis), summarize(d.Diagnosis.Findings))
+func calmAnswer(d *api.SubjectDiagnosis, date shortanswer.Dating) api.Answer {
+	id, remarks := subject.FromAPI(&d.Subject), slices.Concat(reservations(&d.Diagnosis, date), summarize(d.Diagnosis.Findings, date))
 	a := api.Answer{State: api.NoProblemSeen, What: describeHealthy(id), Also: remarks}
 	if id.Kind == subject.Topic {
 		a.What += " " + describeTraffic(d.Traffic)
 	}
 	switch {
-	case len(d.Diagnosis.Unchecked) > 0:
-		a.NotChecked = humanize.Escape(strings.Join(d.Diagnosis.Unchecked, "; "))
+	case len(d.Diagnosis.UncheckedConditions) > 0:
+		a.NotChecked = NotChecked(&d.Diagnosis)
 		a.State, a.What = "unknown", "No problem is known with "+id.String()+", but some checks could not run."
 	case len(remarks) > 0:
 		a.State = "info"

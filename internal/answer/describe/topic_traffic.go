@@ -30,7 +30,7 @@ func LastWrite(t *api.TopicTraffic) string {
 	return "at least " + humanize.Seconds(least) + " ago"
 }
 
-// describeTraffic returns a sentence about a topic that has just been named. t is nil for an older instance.
+// describeTraffic returns a sentence about a topic that has just been named. t is nil if the instance reads no log end offsets.
 func describeTraffic(t *api.TopicTraffic) string {
 	const unknown = "Whether it receives messages is not known"
 	switch {

@@ -19,8 +19,8 @@ func Severities() []string {
 	return texts([]diagnose.Severity{diagnose.Critical, diagnose.Warning, diagnose.Info})
 }
 
-// Selector selects groups by their findings and labels. Unlike a Filter, it applies to the entries of a response, so it
-// also works on the response of an earlier release, which ignores the parameters. A nil Selector selects all groups.
+// Selector selects groups by their findings and labels. Unlike a Filter, it needs a diagnosis.
+// A nil Selector selects all groups.
 type Selector struct {
 	severities, kinds []string
 	labels            map[string][]string // the accepted values of each label

@@ -76,38 +76,22 @@ func affected(g *api.GroupFinding) int64 {
 // began returns when the problem began. An unknown time sorts last.
 func began(g *api.GroupFinding) api.Time { return *cmp.Or(g.Since, new(api.Time(math.MaxInt64))) }
 
-// bySeverity returns the number of groups that are known to have each severity. For an instance of an earlier release, it
-// derives them from the list, which has the critical groups first.
-func bySeverity(a *api.Attention) (critical, warning int) {
-	if a.Critical+a.Warning > 0 {
-		return a.Critical, a.Warning
-	}
-	if critical = CountCritical(a.Groups); critical < len(a.Groups) {
-		warning = a.Count - critical
-	}
-	return critical, warning
-}
-
 // Unlisted returns the number of groups that are known to have each severity, without the first listed groups.
 func Unlisted(a *api.Attention, listed int) (critical, warning int) {
-	critical, warning = bySeverity(a)
 	listedCritical := CountCritical(a.Groups[:listed])
-	return max(critical-listedCritical, 0), max(warning-(listed-listedCritical), 0)
+	return max(a.Critical-listedCritical, 0), max(a.Warning-(listed-listedCritical), 0)
 }
 
 // attention merges the summaries of two instances, either of which may be nil. counts combines two group counts.
 func attention(a, b *api.Attention, counts func(a, b int) int) *api.Attention {
-	if a == nil && b == nil {
-		return nil
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
 	}
-	a, b = cmp.Or(a, new(api.Attention)), cmp.Or(b, new(api.Attention)) // an earlier release's list must be sorted again
-	criticalA, warningA := bySeverity(a)
-	criticalB, warningB := bySeverity(b)
 	out := &api.Attention{
-		Count: counts(a.Count, b.Count), Critical: counts(criticalA, criticalB), Explained: counts(a.Explained, b.Explained),
+		Count: counts(a.Count, b.Count), Critical: counts(a.Critical, b.Critical), Explained: counts(a.Explained, b.Explained),
 		Groups: MostUrgent(slices.Concat(a.Groups, b.Groups)),
 	}
 	out.Count = max(out.Count, len(out.Groups))
-	out.Warning = min(counts(warningA, warningB), max(out.Count-out.Critical, 0))
+	out.Warning = min(counts(a.Warning, b.Warning), max(out.Count-out.Critical, 0))
 	return out
 }

@@ -48,7 +48,7 @@ func setGaps(a *api.Rebalances) {
 }
 
 // missedEpochs reports whether the instance that recorded r missed the epochs between r.PreviousEpoch and r.Epoch. Only
-// classic groups skip epochs by themselves, so the other types need no flag, which earlier releases do not send.
+// classic groups skip epochs by themselves, so the other types need no flag.
 func missedEpochs(r *api.Rebalance) bool {
 	return r.Epoch-1 > r.PreviousEpoch && (r.RecordsMissing || r.Type != groups.Classic.String())
 }

@@ -14,7 +14,7 @@ func TestFindGapsInSkippedEpochs(t *testing.T) {
 	classic.RecordsMissing = true
 	require.Equal(t, []api.Gap{{Group: "g", Type: "classic", FromEpoch: 5, ToEpoch: 6}}, FindGaps([]api.Rebalance{classic}))
 	require.Equal(t, []api.Gap{{Group: "g", Type: "share", FromEpoch: 5, ToEpoch: 6}},
-		FindGaps([]api.Rebalance{{Group: "g", Type: "share", PreviousEpoch: 4, Epoch: 7}}), "from an earlier release")
+		FindGaps([]api.Rebalance{{Group: "g", Type: "share", PreviousEpoch: 4, Epoch: 7}}), "without the flag")
 }
 
 func TestJoinRebalancesDropsRewrittenGeneration(t *testing.T) {

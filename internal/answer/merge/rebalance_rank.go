@@ -69,7 +69,7 @@ func mostComplete(records []*api.Rebalance) (best *api.Rebalance) {
 }
 
 // RankOf returns the rank of this record of the rebalance. The record that skips the fewest epochs ranks highest, however
-// certain the others are, because earlier releases attribute the changes of missed epochs to the next rebalance.
+// certain the others are, because records that earlier releases stored attribute the changes of missed epochs to the next rebalance.
 func RankOf(r *api.Rebalance) Rank {
 	var supersededBy, triggers, messages, timed, contiguous int64
 	if r.SupersededBy != nil {

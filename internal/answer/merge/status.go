@@ -8,13 +8,9 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// TakeCluster takes the description of the cluster from fresher, the status of an instance with fresher metadata. It
-// keeps the clock skews in s, which are measured in __consumer_offsets. Both statuses then share their Health.
+// TakeCluster takes the description of the cluster from fresher, the status of an instance with fresher metadata.
 func TakeCluster(s *api.Status, fresher *api.Status) {
 	takeFindings(s, fresher)
-	if s.Health != nil && fresher.Health != nil {
-		fresher.Health.ClocksOff = s.Health.ClocksOff
-	}
 	s.Kafka, s.Health, s.MetadataFrom = fresher.Kafka, fresher.Health, cmp.Or(fresher.MetadataFrom, fresher.NodeID)
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -15,10 +16,10 @@ func outage(place string) *Facts {
 	f.Incidents = []api.Incident{{
 		Group: "g", Severity: "critical", Start: 10 * minute, End: new(api.Time(17 * minute)), Outcome: new("recovered"),
 		Phases: []api.IncidentPhase{{At: 12 * minute, Kind: "stuck"}}, Impact: api.IncidentImpact{WaitingMessages: 747},
-		Finding: api.Finding{Kind: "stuck", Place: place, Answer: &api.FindingAnswer{
+		Finding: api.Finding{Kind: "stuck", Place: place, Parts: shortanswer.Answer{
 			What: "g has been stalled", Impact: "with 700 messages waiting",
 			Why: "Probably because the ACL that allowed User:g READ on topic orders was deleted.",
-		}},
+		}.Parts()},
 	}}
 	for at, summary := range map[api.Time]string{
 		2 * minute:    "the ACL allow User:g READ on topic orders was created",
@@ -69,7 +70,7 @@ func TestStepFromBeforeARepair(t *testing.T) {
 	f := outage("cluster")
 	i := &f.Incidents[0]
 	i.Ongoing, i.End, i.Outcome = true, nil, nil
-	i.Finding.Answer.Next, i.Finding.Answer.Command = "Restore the ACL.", "kafka-acls.sh --add"
+	i.Finding.Parts = append(i.Finding.Parts, shortanswer.Answer{Next: "Restore the ACL.", Command: "kafka-acls.sh --add"}.Parts()...)
 	assert.Contains(t, markdownOf(f), "**Next step:** Restore the ACL.\n\n      kafka-acls.sh --add")
 
 	i.Phases = append(i.Phases, api.IncidentPhase{At: 16 * minute, Kind: "stuck", AfterRepair: true})
@@ -91,11 +92,4 @@ func TestImpactThatWasNotMeasured(t *testing.T) {
 func markdownOf(f *Facts) string {
 	text, _ := f.Markdown()
 	return text
-}
-
-func TestDiagnosisIsLocated(t *testing.T) {
-	f := outage("cluster")
-	f.Incidents[0].Finding.Answer.Next = "Restore the ACL."
-	text, at := f.Markdown()
-	assert.Regexp(t, `^(- \*\*(Where|Why):\*\* .*\n)+- \*\*Step suggested at the time:\*\* Restore the ACL.\n$`, text[at.From:at.To])
 }

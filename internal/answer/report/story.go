@@ -62,7 +62,7 @@ func CauseTime(i *api.Incident) api.Time {
 	earliest := i.Start
 	for _, part := range i.Finding.Parts {
 		for _, t := range part.Times {
-			if part.Role == string(shortanswer.Why) && i.Subject == nil && i.Cause != "" {
+			if part.Role == shortanswer.Why && i.Subject == nil && i.Cause != "" {
 				earliest = min(earliest, t.At)
 			}
 		}
@@ -84,7 +84,7 @@ func changesOf(i *api.Incident, changes []event) []event {
 func causeOf(i *api.Incident, changes []event) *event {
 	for _, part := range i.Finding.Parts {
 		for _, t := range part.Times {
-			if n := slices.IndexFunc(changes, func(e event) bool { return e.at == t.At }); n >= 0 && part.Role == string(shortanswer.Why) {
+			if n := slices.IndexFunc(changes, func(e event) bool { return e.at == t.At }); n >= 0 && part.Role == shortanswer.Why {
 				return &changes[n]
 			}
 		}

@@ -58,7 +58,7 @@ func (s *Scope) Lacking() error {
 			errs = append(errs, cli.Errorf(cli.Incomplete, "incomplete: %s", missingText(m)))
 		}
 	}
-	if len(s.Loading) > 0 && len(s.NotCurrent) == 0 { // sidecars of earlier releases do not report loading as a reason
+	if len(s.Loading) > 0 && len(s.NotCurrent) == 0 {
 		errs = append(errs, cli.Errorf(cli.Incomplete, "incomplete: %s; some groups may be missing, so try again later",
 			loadingText(s.Loading)))
 	}

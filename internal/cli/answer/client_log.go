@@ -79,7 +79,7 @@ func (e *Explanation) qualifyByLog() {
 	}
 	// The headline would otherwise begin by saying that no problem was found.
 	isDiagnosed := e.Now != nil && e.Diagnosis != nil && len(e.Now.NotCurrent) == 0
-	isPartlyChecked := a.State == "unknown" && isDiagnosed && len(e.Diagnosis.Unchecked) > 0
+	isPartlyChecked := a.State == "unknown" && isDiagnosed && len(e.Diagnosis.UncheckedConditions) > 0
 	switch name := humanize.Name(e.Group); {
 	case a.State == "ok":
 		a.State, a.What = "info", "The brokers show no problem in "+name+", but its "+concern+"."

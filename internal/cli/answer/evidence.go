@@ -1,7 +1,6 @@
 package answer
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -104,14 +103,14 @@ func (p *parts) addFindings(g *api.Group) {
 		}
 	}
 	p.add("Also", lines...)
-	if unchecked := g.Diagnosis.Unchecked; len(unchecked) > 0 && lead != nil { // any other answer names them
-		p.add("Note", "Not checked: "+humanize.Escape(strings.Join(unchecked, "; "))+".")
+	if unchecked := describe.NotChecked(g.Diagnosis); unchecked != "" && lead != nil { // any other answer names them
+		p.add("Note", "Not checked: "+unchecked+".")
 	}
 }
 
 // describeOther returns what has not been said about a finding other than the leading problem.
 func (p *parts) describeOther(f *api.Finding) string {
-	short := cmp.Or(f.Answer, &api.FindingAnswer{What: f.Summary, Next: f.Remedy})
+	short := describe.Finding(f, p.t.Clock)
 	details := f.Evidence
 	if f.Severity != "info" {
 		details = shortanswer.Join(details, short.Next)

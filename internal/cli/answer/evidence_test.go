@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -25,7 +26,7 @@ func stalledGroup(partitions, stalled int32) (*api.Group, *api.Finding) {
 		Diagnosis: &api.Diagnosis{Findings: []api.Finding{{
 			Kind: "stuck", Severity: "critical", Since: new(10 * oneMinute), Partitions: api.Assignment{},
 			Evidence: "Messages are waiting. The owner is alive.",
-			Answer:   &api.FindingAnswer{What: "billing is stalled", Where: "The owner is alive.", Next: "Read the log."},
+			Parts:    shortanswer.Answer{What: "billing is stalled", Where: "The owner is alive.", Next: "Read the log."}.Parts(),
 			Differential: &api.Differential{Suspects: []string{"badRecord", "paused"}, Candidates: []api.Candidate{
 				{Cause: "badRecord", Title: "a poison pill", Verdict: "cannotTell", Confirm: "Read the log."},
 				{Cause: "paused", Title: "a pause", Verdict: "cannotTell", Confirm: "Ask the team."},

@@ -145,7 +145,7 @@ func (e *Explanation) history(t *display.Text) {
 // present prints the headline and the current findings.
 func (e *Explanation) present(t *display.Text) {
 	var newest *api.Episode
-	if len(e.Episodes) > 0 { // sidecars of an earlier release do not report episodes
+	if len(e.Episodes) > 0 {
 		newest = &e.Episodes[0]
 	}
 	summarize := describe.Headline

@@ -42,7 +42,7 @@ var shortenings = []func(a, short *api.Answer){
 
 // short prints the answer on one screen.
 func (e *Explanation) short(t *display.Text) {
-	a, short, screen := *e.Answer, describe.Shorter(e.Answer), t.Blank()
+	a, short, screen := *e.Answer, describe.Shorter(*e.Answer, e.Now, t.Clock), t.Blank()
 	if e.Workload != nil {
 		names := e.Workload.Names()
 		short.Where, short.Why = names.Replace(short.Where), names.Replace(short.Why)

@@ -30,16 +30,17 @@ func TestSparkline(t *testing.T) {
 
 func TestLongAnswerFitsTheScreenAndKeepsItsCommand(t *testing.T) {
 	long, command := strings.Repeat("word ", 40)+"end.", "kafka-acls.sh"+strings.Repeat(" --flag", 30)
-	a := describe.Answer(humanize.Clock{}, &describe.AnswerFacts{Now: &api.Group{Diagnosis: &api.Diagnosis{Findings: []api.Finding{{
+	g := &api.Group{Diagnosis: &api.Diagnosis{Findings: []api.Finding{{
 		Severity: "critical",
-		Answer:   &api.FindingAnswer{What: long, Where: "In the cluster. " + long, Why: "Because. " + long, Next: "Restore it.", Command: command},
 		Parts: []api.AnswerPart{
+			{Role: "what", Text: long}, {Role: "next", Text: "Restore it."}, {Role: "command", Text: command},
 			{Role: "where", Text: "In the cluster."}, {Role: "where", Priority: 3, Text: long},
 			{Role: "why", Text: "Because."}, {Role: "why", Priority: 3, Text: long},
 		},
-	}}}}})
+	}}}}
+	a := describe.Answer(humanize.Clock{}, &describe.AnswerFacts{Now: g})
 	a.Owners, a.Also, a.Rebalance = []string{long, long}, []string{long, long}, &api.RebalanceAnswer{Why: long}
-	text := shortText(&Explanation{Answer: a}, display.Output{})
+	text := shortText(&Explanation{Answer: a, Now: g}, display.Output{})
 	assert.LessOrEqual(t, screenRows([]byte(text)), screenLines, text)
 	assert.Contains(t, text, "Restore it.\n         "+command+"\n")
 }

@@ -34,12 +34,8 @@ func findingText(t *display.Text, f *api.Finding) {
 	headline(t, humanize.Name(f.Severity), humanize.Escape(f.Summary)+".")
 	p.add("Where", rootcause.Place(f.Place).Sentence())
 	p.add("Facts", humanize.Escape(f.Evidence))
-	if f.Instruction == "" {
-		p.add("Next", humanize.Escape(f.Remedy))
-	} else {
-		p.add("Next", humanize.Escape(f.Instruction))
-		p.command(humanize.Escape(f.Command))
-	}
+	p.add("Next", humanize.Escape(f.Remedy))
+	p.command(humanize.Escape(f.Command))
 	if f.ManualURL != "" {
 		p.add("Manual", shortanswer.Help(f.Kind))
 	}
@@ -147,7 +143,7 @@ func unlistedText(a *api.Attention, listed int) string {
 	if warning > 0 {
 		counts = append(counts, humanize.Count(warning, "warning"))
 	}
-	unknown := more - critical - warning // from sidecars of an earlier release
+	unknown := more - critical - warning // if unlisted groups are effects of a cluster problem
 	if unknown > 0 {
 		counts = append(counts, fmt.Sprintf("%d of unknown severity", unknown))
 	}

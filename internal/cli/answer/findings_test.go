@@ -29,7 +29,7 @@ func TestStatusCountsUnlistedGroups(t *testing.T) {
 		{api.Attention{Count: 30, Critical: 30, Groups: listed(30, 0)}, 30, "critical   summary"},
 		{api.Attention{Count: 62, Critical: 60, Warning: 2, Groups: listed(50, 0)}, 50,
 			"and 12 more (10 critical, 2 warnings)" + run + "critical,warning"},
-		// A sidecar of an earlier release reports only the total.
+		// Only the total is known if unlisted groups are effects of a cluster problem.
 		{api.Attention{Count: 15, Groups: listed(10, 0)}, 10, "and 5 more (5 of unknown severity)" + run + "critical,warning"},
 	} {
 		text := display.NewText(&display.Output{})

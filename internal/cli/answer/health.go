@@ -28,18 +28,19 @@ func (a *Status) faults(t *display.Text) {
 			summary += " (since " + t.Minute(int64(*f.Since)) + ")"
 		}
 		rows = append(rows, []string{bySeverity(t, humanize.Name(f.Severity), f), summary})
-		if f.Answer == nil || f.Severity != "critical" && !t.Wide {
+		if f.Severity != "critical" && !t.Wide {
 			continue
 		}
-		effects, why := f.Answer.Effects, f.Answer.Why
+		short := describe.Finding(f, t.Clock)
+		effects, why := short.Effects, short.Why
 		if t.Wide {
 			effects, why = f.Evidence, "" // the evidence has both
 		}
-		isGuess := func(p api.AnswerPart) bool { return p.Role == string(shortanswer.Suspect) }
+		isGuess := func(p api.AnswerPart) bool { return p.Role == shortanswer.Suspect }
 		if why == shortanswer.UnknownCause || slices.ContainsFunc(f.Parts, isGuess) {
 			why = ""
 		}
-		for _, text := range []string{shortanswer.Join(effects, describe.AffectedGroups(f.AffectedGroups)), why, f.Answer.Next} {
+		for _, text := range []string{shortanswer.Join(effects, describe.AffectedGroups(f.AffectedGroups)), why, short.Next} {
 			if text != "" {
 				rows = append(rows, []string{"", humanize.Escape(text)})
 			}

@@ -13,16 +13,10 @@ import (
 )
 
 func TestHealthProblems(t *testing.T) {
-	offsets := func(count int) *api.PartitionCount {
-		return &api.PartitionCount{Count: count, First: []api.NamedPartition{{Topic: kafka.OffsetsTopic, Partition: 7}}}
-	}
 	mixed := func(second health.VoterState) []api.Voter {
 		return []api.Voter{{Node: 1, State: string(health.VoterUp)}, {Node: 2, State: string(second)}, {Node: 9, State: string(health.VoterUnknown)}}
 	}
 	for want, h := range map[string]api.Health{
-		"critical __consumer_offsets-7 is below min.insync.replicas Writes with acks=all fail on 1 partition. Some groups cannot commit offsets.": {
-			UnderMinISR: *offsets(1), OffsetsUnderMinISR: offsets(1),
-		},
 		"before restarting broker 1 or 2, check controller 9 with": {
 			Quorum: &api.Quorum{Voters: mixed(health.VoterUp), Majority: 2, RestartUnknown: []kafka.NodeID{1, 2}},
 		},

@@ -96,7 +96,7 @@ func (a *IncidentList) Text(t *display.Text) {
 
 // causeText names the cause of an incident. It returns "" if the kind of the finding is its own cause.
 func causeText(i *api.Incident) string {
-	isSuspect := func(p api.AnswerPart) bool { return p.Role == string(shortanswer.Suspect) }
+	isSuspect := func(p api.AnswerPart) bool { return p.Role == shortanswer.Suspect }
 	switch {
 	case i.ExplainedBy != nil:
 		return "cause: " + kindText(i.ExplainedBy.Kind)

@@ -81,17 +81,7 @@ func isBlinding(all []api.Finding) bool {
 }
 
 func (a *Status) scope() *Scope {
-	s := &Scope{Missing: a.Missing, NotCurrent: a.NotCurrent}
-	if m := &a.Metadata; len(s.NotCurrent) == 0 && len(a.Reasons) > 0 && !a.borrowed() &&
-		(m.Offset == nil || m.SilentSince != nil) {
-		// A sidecar of an earlier release only reports these two cases, and only indirectly.
-		s.NotCurrent = []api.NotCurrent{{Reason: a.Reasons[0], Log: api.LogMetadata, State: api.StateOutdated,
-			Since: m.SilentSince}}
-		if m.Offset == nil {
-			s.NotCurrent[0].State = api.StateUnknown
-		}
-	}
-	return s
+	return &Scope{Missing: a.Missing, NotCurrent: a.NotCurrent}
 }
 
 // borrowed reports whether the queried sidecar is not ready, and a peer described the cluster instead.

@@ -24,7 +24,7 @@ type Topics struct {
 	ShowsHash bool `json:"-"`
 }
 
-// Table prints one row per topic. It has the hashes instead of the traffic if the source is files, or an older sidecar.
+// Table prints one row per topic. It has the hashes instead of the traffic if the source is files.
 func (a *Topics) Table(t *display.Text, topics iter.Seq[api.Topic]) {
 	var rows [][]string
 	var notes topicNotes

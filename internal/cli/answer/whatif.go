@@ -31,10 +31,7 @@ func NewWhatif(a *api.Whatif[api.Prediction], files bool) *Whatif {
 		Safety: a.Safety, Copying: a.Copying, Groups: a.Groups, Harm: a.Harm, DeletedTopics: a.DeletedTopics,
 		Scope: NewScope(&a.Completeness, files),
 	}
-	if w.Outages == nil { // earlier releases do not report outages
-		w.Outages = []api.Outage{}
-	}
-	// Each server only counts the groups that it knows, and older sidecars send no summary.
+	// Each server only counts the groups that it knows.
 	for i := range w.Outages {
 		w.Outages[i].Summary = safety.OutageSummary(&w.Outages[i], a.Examined, !w.Partial())
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftside/kraftside/internal/logs/applog"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
-	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -84,11 +83,8 @@ func (e *Explanation) workload(t *display.Text) {
 
 // diagnosisIn returns the part of a report that a cause from Kubernetes supersedes, or false if it has none.
 func diagnosisIn(r *api.Report) (from, to int, exists bool) {
-	if len(r.Incidents) != 1 {
+	if len(r.Incidents) != 1 || r.Diagnosis == nil {
 		return 0, 0, false
-	}
-	if r.Diagnosis == nil {
-		return shortanswer.LegacyDiagnosis(r.Markdown)
 	}
 	from, to = r.Diagnosis.From, r.Diagnosis.To
 	return from, to, 0 <= from && from <= to && to <= len(r.Markdown)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"runtime/debug"
 	"slices"
 
@@ -88,8 +87,7 @@ func (f *applicationFlags) readLogs(out *display.Output, a *openSource, subject 
 	return logs.Finish(f.clientLog.zone), nil
 }
 
-// diagnoseAgain queries the group with the facts of its logs and its workload, either of which may be nil. If the sidecar does not use
-// the pods, the workload's report adds them later.
+// diagnoseAgain queries the group with the facts of its logs and its workload, either of which may be nil.
 func diagnoseAgain(ctx context.Context, a *openSource, e *answer.Explanation, logs *applog.Result, w *workload.Workload) error {
 	var client *api.ClientFacts
 	var pods *api.PodFacts
@@ -106,12 +104,10 @@ func diagnoseAgain(ctx context.Context, a *openSource, e *answer.Explanation, lo
 		return err
 	}
 	now, err := a.Group(ctx, e.Group)
-	switch {
-	case err == nil && now.Diagnosis != nil && (now.Diagnosis.UsedClientFacts || now.Diagnosis.UsedPodFacts):
-		e.SetGroup(now)
-	case client != nil:
-		a.notes = append(a.notes, "the application's log is quoted, but the diagnosis does not use it: "+
-			cmp.Or(err, errors.New("the group's instance is too old")).Error())
+	if err != nil {
+		a.notes = append(a.notes, "the diagnosis does not use the application's log or pods: "+err.Error())
+		return nil
 	}
+	e.SetGroup(now)
 	return nil
 }

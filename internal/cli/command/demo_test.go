@@ -110,7 +110,7 @@ func TestRecordedDiagnoses(t *testing.T) {
 	getJSON(t, address+"/v1/groups", &listed)
 	problems := make(map[string]string)
 	for _, g := range listed.Groups {
-		require.Empty(t, g.Diagnosis.Unchecked, g.Group)
+		require.Empty(t, g.Diagnosis.UncheckedConditions, g.Group)
 		if f := g.Diagnosis.Problem(); f != nil {
 			problems[g.Group] = f.Kind
 		}

@@ -97,7 +97,7 @@ func TestLogAloneIsNoFallbackForAFailedSource(t *testing.T) {
 func TestGroupIsTakenFromTheLog(t *testing.T) {
 	useDefaultServer(t, recorded.Serve(t, recorded.SixGroups))
 	got := runJSON[answer.Explanation](t, "explain"+repeatedLogFlag(t, undecodable))
-	assert.Equal(t, []any{"payments", false, true}, []any{got.Group, got.LogOnly, got.Diagnosis.UsedClientFacts})
+	assert.Equal(t, []any{"payments", false, true}, []any{got.Group, got.LogOnly, got.Diagnosis != nil})
 	const twoGroups = "INFO [Consumer clientId=c, groupId=a] x\nINFO [Consumer clientId=c, groupId=b] x"
 	for flags, want := range map[string]string{
 		repeatedLogFlag(t, "ERROR x"): "names 0 groups", repeatedLogFlag(t, twoGroups): "names 2 groups", " --client-log -": "only once",

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -84,10 +86,10 @@ func TestRecordedFindings(t *testing.T) {
 			}
 			require.Equal(t, c.kinds, kinds)
 			require.Contains(t, got.Diagnosis.Findings[0].Summary, c.summary)
-			require.NotEmpty(t, got.Diagnosis.Unchecked, "log files have no log end offsets")
+			require.NotEmpty(t, got.Diagnosis.UncheckedConditions, "log files have no log end offsets")
 			if got.Diagnosis.Problem() != nil {
 				f := got.Diagnosis.Problem()
-				require.Contains(t, strings.Join(strings.Fields(runArgs(args).stdout), " "), strings.ToUpper(f.Severity)+" "+f.Answer.What)
+				require.Contains(t, strings.Join(strings.Fields(runArgs(args).stdout), " "), strings.ToUpper(f.Severity)+" "+describe.Finding(f, humanize.Clock{}).What)
 			}
 		})
 	}

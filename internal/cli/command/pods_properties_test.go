@@ -26,7 +26,6 @@ import (
 	"github.com/kraftside/kraftside/internal/cli/workload"
 	"github.com/kraftside/kraftside/test/harness/podfaults"
 	"github.com/kraftside/kraftside/test/harness/sampling"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // TestPodProperties checks what must hold for any answer with the pods, at the snapshots of the recordings of a real kubelet:
@@ -63,7 +62,6 @@ func checkPodProperties(t *testing.T, r *demo.Recording, cases []podfaults.Case,
 		require.NoError(t, err)
 		recorded := remembering(recordedpods.Server(s))
 		full := serveShopWith(t, s, receivingNoText(t, sidecar), recorded)
-		older := serveShopWith(t, s, ignoringPods(t, sidecar), recorded)
 		noisy := serveShopWith(t, s, sidecar, remembering(recordedpods.Server(withStrangers(t, s, cases))))
 		lesser := make(map[string]*recordedShop)
 		for name, kubernetes := range withLessInput(s, recorded) {
@@ -78,8 +76,6 @@ func checkPodProperties(t *testing.T, r *demo.Recording, cases []podfaults.Case,
 				if want.Workload.NotUsed != "" || workload.Lead(want.Diagnosis) == nil {
 					return // less input cannot find a workload or a problem
 				}
-				require.True(t, want.Diagnosis.UsedPodFacts)
-				checkWithOlderSidecar(t, want, older.explain(t, &c, ""))
 				// Without events, a container that a probe has restarted is only known to have exited.
 				coarser := strings.Replace(c.Causes, "probeFailed", "probeFailed crashed", 1)
 				for name, shop := range lesser {
@@ -129,18 +125,6 @@ func checkPodClaims(t *testing.T, input, causes string, plain, got *answer.Expla
 	}
 }
 
-func checkWithOlderSidecar(t *testing.T, want, got *answer.Explanation) {
-	t.Helper()
-	assert.False(t, got.Diagnosis.UsedPodFacts)
-	parts := func(a *api.Answer) []string { return []string{a.State, a.Kind, a.Why, a.Next, a.Command} }
-	assert.Equal(t, parts(want.Answer), parts(got.Answer), "an older sidecar")
-	assert.Equal(t, workload.Lead(want.Diagnosis).Pods, workload.Lead(got.Diagnosis).Pods, "an older sidecar")
-	// Its response lacks the facts that can clear the cluster.
-	if place := workload.Lead(got.Diagnosis).Place; place != "unknown" && place != "applicationOrNetwork" {
-		assert.Equal(t, workload.Lead(want.Diagnosis).Place, place, "an older sidecar")
-	}
-}
-
 // rewritingEvidence passes the fields of each request's body to a function, which may change them.
 func rewritingEvidence(t *testing.T, sidecar http.Handler, edit func(map[string]json.RawMessage)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -154,11 +138,6 @@ func rewritingEvidence(t *testing.T, sidecar http.Handler, edit func(map[string]
 		}
 		sidecar.ServeHTTP(w, r)
 	})
-}
-
-// ignoringPods makes a sidecar skip the field that release 0.5.0 does not know, as that release does.
-func ignoringPods(t *testing.T, sidecar http.Handler) http.Handler {
-	return rewritingEvidence(t, sidecar, func(fields map[string]json.RawMessage) { delete(fields, "pods") })
 }
 
 var (

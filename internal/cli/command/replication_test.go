@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -31,7 +33,7 @@ func TestUnreachableLeaderIsNamed(t *testing.T) {
 	require.EqualValues(t, "leaderUnreachable", f.Kind)
 	require.EqualValues(t, "critical", f.Severity)
 	require.Equal(t, "1", f.Subject.Name)
-	require.Contains(t, f.Answer.Next, "Do not restart broker 1")
+	require.Contains(t, describe.Finding(&f, humanize.Clock{}).Next, "Do not restart broker 1")
 	require.NotContains(t, f.Evidence, "keystore")
 }
 

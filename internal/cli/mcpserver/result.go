@@ -139,7 +139,7 @@ func (p *pruner) object(fields map[string]any) map[string]any {
 			whole := pruner{entries: max(p.entries, minFields)}
 			object[key] = whole.copy(fields[key])
 			p.hasCut = p.hasCut || whole.hasCut
-		case key == "parts" && fields["answer"] != nil: // the answer words them
+		case key == "parts" && fields["summary"] != nil: // a finding's full text says the same
 		case key == "clusters" && isList:
 			object[key] = p.list(clusters)
 		case i >= max(p.entries, minFields), p.entries == 0 && fields["answer"] != nil:

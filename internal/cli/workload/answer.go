@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -12,25 +13,22 @@ import (
 
 // This file adds names to the findings that rest on the pods, and the workload to the answer. The rules decide all else.
 
-// Explain names the pods in a group's findings, and sets the report's cause if the pods explain the leading finding. If the group's
-// instance has not used the pods, the rules first do so here.
+// Explain names the pods in a group's findings, and sets the report's cause if the pods explain the leading finding.
 func (r *Report) Explain(g *api.Group) {
 	if r.w == nil || g == nil || g.Diagnosis == nil {
 		return
 	}
-	if !g.Diagnosis.UsedPodFacts {
-		r.w.reconsiderGroup(g)
-	}
 	lead := Lead(g.Diagnosis)
 	for i := range g.Diagnosis.Findings {
 		f := &g.Diagnosis.Findings[i]
-		if f.Pods == nil || f.Answer == nil || !r.w.isOurs(f.Pods) {
+		if f.Pods == nil || f.Parts == nil || !r.w.isOurs(f.Pods) {
 			continue
 		}
+		step := describe.Finding(f, r.w.Clock).Next
 		if f.Pods.Cause == "" {
-			next, command := r.w.nameStep(f.Pods, f.Answer.Next)
+			next, command := r.w.nameStep(f.Pods, step)
 			setStep(f, next, command)
-		} else if c := r.w.nameCause(f.Pods, f.Answer.Next); c != nil {
+		} else if c := r.w.nameCause(f.Pods, step); c != nil {
 			r.name(f, c)
 			if f == lead {
 				r.Cause, r.isPlace = c, f.Place == string(rootcause.InApplication)
@@ -42,37 +40,29 @@ func (r *Report) Explain(g *api.Group) {
 
 // name replaces the parts of a finding that the rules had to word without names.
 func (r *Report) name(f *api.Finding, c *Cause) {
-	setPart(f, shortanswer.Suspect, nil, "")
-	setPart(f, shortanswer.Why, &f.Answer.Why, c.Why)
+	setPart(f, shortanswer.Suspect, "")
+	setPart(f, shortanswer.Why, c.Why)
 	setStep(f, c.Next, c.Command)
-	f.Evidence, f.Remedy = shortanswer.Join(c.Why, f.Evidence), shortanswer.Join(c.Next, c.Command)
-	f.Instruction, f.Command = "", c.Command
-	if c.Command != "" {
-		f.Instruction = c.Next
-	}
+	f.Evidence, f.Remedy, f.Command = shortanswer.Join(c.Why, f.Evidence), c.Next, c.Command
 	if f.Place == string(rootcause.InApplication) {
-		setPart(f, shortanswer.Where, &f.Answer.Where, "In the application: "+r.Title()+".")
+		setPart(f, shortanswer.Where, "In the application: "+r.Title()+".")
 	}
 	if f.Differential != nil && len(f.Differential.Candidates) > 0 {
 		f.Differential.Candidates[0].Evidence = c.Why
 	}
 }
 
-// setPart replaces the parts of a finding that have a role, and the field of its answer that words them, if there is one. The finding
-// of an earlier release has only that field.
-func setPart(f *api.Finding, role shortanswer.Role, field *string, text string) {
-	if field != nil {
-		*field = text
-	}
-	f.Parts = slices.DeleteFunc(f.Parts, func(p api.AnswerPart) bool { return p.Role == string(role) })
-	if f.Parts != nil && text != "" {
-		f.Parts = append(f.Parts, api.AnswerPart{Role: string(role), Text: text})
+// setPart replaces the parts of a finding that have a role.
+func setPart(f *api.Finding, role shortanswer.Role, text string) {
+	f.Parts = slices.DeleteFunc(f.Parts, func(p api.AnswerPart) bool { return p.Role == role })
+	if text != "" {
+		f.Parts = append(f.Parts, api.AnswerPart{Role: role, Text: text})
 	}
 }
 
 func setStep(f *api.Finding, next, command string) {
-	setPart(f, shortanswer.Next, &f.Answer.Next, next)
-	setPart(f, shortanswer.Command, &f.Answer.Command, command)
+	setPart(f, shortanswer.Next, next)
+	setPart(f, shortanswer.Command, command)
 }
 
 // Complete adds the workload to an answer, and replaces addresses with pod names. last is the answer's episode, or nil.

@@ -14,10 +14,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/app/demo/recordedpods"
 	"github.com/kraftside/kraftside/internal/app/demo/recording"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -56,7 +58,7 @@ func newWorld(symptom rootcause.Symptom, onset int) *world {
 	w := &world{Subject: Subject{ID: "billing", Group: g, Now: millis(0), Clock: humanize.Clock{Now: testNow, Zone: time.UTC}}, lists: map[string]array{}}
 	if symptom != "" {
 		w.Onset, g.Diagnosis.Findings = millis(onset), []api.Finding{{
-			Kind: "stuck", Severity: "critical", Place: string(rootcause.UnknownPlace), Answer: &api.FindingAnswer{Why: "Unknown."},
+			Kind: "stuck", Severity: "critical", Place: string(rootcause.UnknownPlace), Parts: shortanswer.Answer{Why: "Unknown."}.Parts(),
 			Differential: &api.Differential{
 				Symptom: string(symptom), Suspects: []string{"application"},
 				Candidates: []api.Candidate{{Cause: "application", Verdict: string(rootcause.CannotTell)}},
@@ -188,9 +190,13 @@ func (w *world) answer(t testing.TB, c *Cluster) string {
 		return "Not used: " + err.Error()
 	}
 	r, a := found.Report(), new(api.Answer)
+	if f := Lead(w.Group.Diagnosis); f != nil && f.Pods == nil {
+		found.diagnoseWithPods(w.Group)
+	}
 	r.Explain(w.Group)
 	if f := Lead(w.Group.Diagnosis); f != nil {
-		a = &api.Answer{Kind: f.Kind, Where: f.Answer.Where, Why: f.Answer.Why, Next: f.Answer.Next, Command: f.Answer.Command}
+		s := describe.Finding(f, w.Clock)
+		a = &api.Answer{Kind: f.Kind, Where: s.Where, Why: s.Why, Next: s.Next, Command: s.Command}
 	}
 	r.Complete(a, nil)
 	return fmt.Sprintf("%s%s %s Why %s Next %s %s Pods %s", a.Impact, strings.Join(a.Also, " "), a.Where, a.Why, a.Next, a.Command, a.Pods)

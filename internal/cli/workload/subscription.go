@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
@@ -119,7 +120,7 @@ func (r *Report) explainDroppedTopics(g *api.Group, lead *api.Finding) {
 	if all := g.Diagnosis.Findings; lead == nil && len(all) > 0 { // it is informational at first
 		lead = &all[0]
 	}
-	if r.dropped = w.findDroppedTopics(g); r.dropped == nil || lead == nil || lead.Answer == nil {
+	if r.dropped = w.findDroppedTopics(g); r.dropped == nil || lead == nil || lead.Parts == nil {
 		return
 	}
 	concernsDropped := slices.ContainsFunc(r.dropped.names, func(topic string) bool { return len(lead.Partitions[topic]) > 0 })
@@ -129,7 +130,8 @@ func (r *Report) explainDroppedTopics(g *api.Group, lead *api.Finding) {
 		return
 	}
 	c := &Cause{Cause: string(rolledOut), Revision: r.dropped.rollout.number, Why: "Probably because of " + r.dropped.why + "."}
-	c.Next, c.Command = lead.Answer.Next, lead.Answer.Command
+	step := describe.Finding(lead, w.Clock)
+	c.Next, c.Command = step.Next, step.Command
 	if w.isRestartHarmful(g) {
 		c.Next, c.Command = "Find out whether that change was intended.", ""
 	} else if restorable := w.facts.RestorableRevision; restorable > 0 {

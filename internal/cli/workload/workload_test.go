@@ -152,7 +152,7 @@ func TestReferenceToOtherFactsIsNotNamed(t *testing.T) {
 		w.revision(first, longAgo, app("1"))
 		w.pod(first+"-bbbbb", "10.0.0.5", longAgo, app("1"), running("app"))
 		w.member("10.0.0.5", longAgo, 0)
-		w.Group.Diagnosis.UsedPodFacts, w.Group.Diagnosis.Findings[0].Pods = true, reference
+		w.Group.Diagnosis.Findings[0].Pods = reference
 		assert.Contains(t, w.answer(t, w.serve(t)), "Why Unknown.", name)
 	}
 }

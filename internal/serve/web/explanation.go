@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -98,7 +97,9 @@ func (s *Server) explain(r *http.Request, got *api.Rebalances, clock humanize.Cl
 	if one := out.Rebalance; one != nil && one.TraceID != nil && s.o.TraceURL != "" {
 		out.TraceURL = new(strings.ReplaceAll(s.o.TraceURL, "{traceId}", url.QueryEscape(*one.TraceID)))
 	}
-	convert.NameFormerTopics(out, s.o.View())
+	if out.Rebalance != nil {
+		out.FormerTopics = out.Rebalance.FormerTopics
+	}
 	return out
 }
 

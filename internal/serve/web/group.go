@@ -65,7 +65,6 @@ func (s *Server) findGroup(r *http.Request, id string) (json.RawMessage, error) 
 			report = s.checker(logged).Check(g)
 		}
 		one.Diagnosis, one.Baseline = convert.Diagnosis(report), convert.Baseline(v, id, s.o.Now().UnixMilli())
-		one.Diagnosis.UsedClientFacts, one.Diagnosis.UsedPodFacts = v.ClientFacts != nil, v.PodFacts != nil
 		for i := range one.Diagnosis.Findings {
 			s.addNotification(id, &one.Diagnosis.Findings[i])
 		}

@@ -37,7 +37,8 @@ func (s *Server) addGroupProblems(r *http.Request, id subject.ID, d *api.Subject
 	}
 	// A group's owner that blames a broker also tells the other sidecars, so this query only closes the gap until they have heard.
 	if id.Kind != subject.Broker && slices.ContainsFunc(list.Missing, func(m api.Missing) bool { return !m.Covered }) {
-		describe.AddUnchecked(&d.Diagnosis, "the problems of consumer groups", "a sidecar that owns some groups is missing")
+		d.Diagnosis.UncheckedConditions = append(d.Diagnosis.UncheckedConditions,
+			api.UncheckedCondition{Condition: "the problems of consumer groups", Reason: "a sidecar that owns some groups is missing"})
 	}
 	for _, encoded := range list.groups {
 		var g struct { // the fields of an api.Group

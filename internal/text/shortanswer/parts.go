@@ -1,9 +1,13 @@
 package shortanswer
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/kraftside/kraftside/web/api"
+)
 
 // Role says which question a part answers. Released names are API.
-type Role string
+type Role = string
 
 // These are the roles. Unless a comment says otherwise, a part's text consists of complete sentences.
 const (
@@ -20,7 +24,7 @@ const (
 )
 
 // Priority says how soon an output that lacks room omits a part. It omits the highest number first. Released values are API.
-type Priority int
+type Priority = int
 
 // These are the priorities.
 const (
@@ -32,15 +36,7 @@ const (
 )
 
 // Part is the unit that an output keeps or omits as a whole. Names from Kafka are escaped.
-type Part struct {
-	Role     Role     `cbor:"Role"`
-	Priority Priority `cbor:"Priority,omitempty"`
-	// Text is the part up to its first time, or all of it.
-	Text  string `cbor:"Text,omitempty"`
-	Times []Time `cbor:"Times,omitempty"`
-	// IsMomentary is set if the part holds only at the time of the diagnosis, so that an incident does not keep it.
-	IsMomentary bool `cbor:"IsMomentary,omitempty"`
-}
+type Part = api.AnswerPart
 
 // Parts is an answer. Parts with the same role are in reading order. No method but Add and AddMomentary modifies it.
 type Parts []Part
@@ -57,7 +53,7 @@ func (all *Parts) Add(role Role, priority Priority, text string) {
 // AddMomentary is like Add, for a part that holds only at the time of the diagnosis.
 func (all *Parts) AddMomentary(role Role, priority Priority, text string) {
 	if all.Add(role, priority, text); text != "" {
-		(*all)[len(*all)-1].IsMomentary = true
+		(*all)[len(*all)-1].Momentary = true
 	}
 }
 
@@ -85,7 +81,7 @@ func (all Parts) UpTo(limit Priority) Parts {
 }
 
 // Lasting returns the parts that remain true after the diagnosis.
-func (all Parts) Lasting() Parts { return all.without(func(p Part) bool { return p.IsMomentary }) }
+func (all Parts) Lasting() Parts { return all.without(func(p Part) bool { return p.Momentary }) }
 
 // Shorter returns the parts without the last of the least important ones. It reports false, and omits nothing, if all parts are at
 // least as important as keep.

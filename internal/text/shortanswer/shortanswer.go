@@ -34,6 +34,19 @@ func (all Parts) Answer(date Dating) Answer {
 	}
 }
 
+// Parts returns one essential part for each field that is not empty.
+func (a Answer) Parts() (all Parts) {
+	for _, p := range (Parts{
+		{Role: What, Text: a.What}, {Role: Lag, Text: a.Impact}, {Role: Impact, Text: a.Effects}, {Role: Scope, Text: a.Scope},
+		{Role: Where, Text: a.Where}, {Role: Why, Text: a.Why}, {Role: Next, Text: a.Next}, {Role: Command, Text: a.Command},
+	}) {
+		if p.Text != "" {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
 // Reason words the suspects, followed by the parts with the role Why.
 func (all Parts) Reason(date Dating) string {
 	guess := ""

@@ -23,16 +23,3 @@ func TestNameCannotForgeATime(t *testing.T) {
 		assert.Equal(t, name, Absolute.Finish(name))
 	}
 }
-
-func TestLegacyParts(t *testing.T) {
-	old := Answer{
-		What: "g is stalled", Impact: "with 9 messages waiting", Scope: "t-0", Where: "In the cluster. Others advance.",
-		Why: `Because of "a. \"b. c". That was 2 min 3 s ago, at the onset. More.`, Next: "Wait. Check.", Command: "ls",
-	}
-	all := LegacyParts(old)
-	assert.Equal(t, old, all.Answer(Absolute))
-	assert.Equal(t, `Because of "a. \"b. c". More.`, all.Lasting().Reason(Absolute))
-	assert.Equal(t, `Because of "a. \"b. c".`, all.UpTo(Essential).Reason(Absolute))
-	assert.Equal(t, "Wait. Check.", all.UpTo(Essential).Text(Next, Absolute))
-	assert.Equal(t, Unchecked{ConsumerLag, "t-0", "denied (29)"}, LegacyUnchecked("consumer lag in t-0 (denied (29))"))
-}

@@ -6,13 +6,8 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/web/api"
 )
-
-// Time is a moment that a part mentions, in Unix milliseconds, and the part's text from there to its next time or its end.
-type Time struct {
-	At   int64  `cbor:"At"`
-	Then string `cbor:"Then,omitempty"`
-}
 
 // Dating is how an output words times.
 type Dating struct{ now int64 }
@@ -33,27 +28,27 @@ func At(ms int64) string { return timeMark + strconv.FormatInt(ms, 10) + timeMar
 // Finish words the times in a draft.
 func (d Dating) Finish(draft string) string { return d.word(extractTimes(draft)) }
 
-func extractTimes(draft string) (text string, times []Time) {
+func extractTimes(draft string) (text string, times []api.PartTime) {
 	text, rest, hasTime := strings.Cut(draft, timeMark)
 	for hasTime {
-		var t Time
 		number, after, _ := strings.Cut(rest, timeMark)
-		t.At, _ = strconv.ParseInt(number, 10, 64) // At has formatted it
+		at, _ := strconv.ParseInt(number, 10, 64) // At has formatted it
+		t := api.PartTime{At: api.Time(at)}
 		t.Then, rest, hasTime = strings.Cut(after, timeMark)
 		times = append(times, t)
 	}
 	return text, times
 }
 
-func (d Dating) word(text string, times []Time) string {
+func (d Dating) word(text string, times []api.PartTime) string {
 	for _, t := range times {
 		switch {
 		case d != Absolute:
-			text += humanize.Seconds(max(0, d.now-t.At)) + " ago"
+			text += humanize.Seconds(max(0, d.now-int64(t.At))) + " ago"
 		case text == "":
-			text = "At " + stamp(t.At)
+			text = "At " + stamp(int64(t.At))
 		default:
-			text += "at " + stamp(t.At)
+			text += "at " + stamp(int64(t.At))
 		}
 		text += t.Then
 	}

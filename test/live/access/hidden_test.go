@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
@@ -58,7 +59,7 @@ func TestOpenByDefault(t *testing.T) {
 		var healthy explanation
 		require.NoError(t, s.Decode(t, &healthy, "explain", "healthy-classic"))
 		require.False(t, hasFinding(healthy.Diagnosis, "topicMissing"), "%+v", healthy.Diagnosis)
-		require.Contains(t, strings.Join(healthy.Diagnosis.Unchecked, "\n"), "DESCRIBE on them: orders")
+		require.Contains(t, describe.NotChecked(healthy.Diagnosis), "DESCRIBE on them: orders")
 		if source == "poll" {
 			_, err := s.Text(t, "explain", "never-listed")
 			require.ErrorContains(t, err, "that kraftside may describe")

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -132,8 +133,8 @@ func cause(f api.Finding) string {
 
 func text(f api.Finding) string {
 	parts := []string{f.Summary, f.Evidence, f.Remedy, f.Command}
-	if f.Answer != nil {
-		parts = append(parts, f.Answer.Why)
+	if f.Parts != nil {
+		parts = append(parts, shortanswer.Parts(f.Parts).Reason(shortanswer.Ago(time.Now().UnixMilli())))
 	}
 	return strings.Join(parts, " | ")
 }

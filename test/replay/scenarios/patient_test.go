@@ -109,11 +109,11 @@ func (p *patient) told(term string, phrases ...string) (found printed) {
 		all, err := p.findings()
 		for _, f := range all {
 			d := f.Differential
-			isCheck := d != nil && (d.Cause == nil || len(d.Candidates) > 0 && f.Remedy == d.Candidates[0].Confirm)
-			lacksPhrase := slices.ContainsFunc(phrases, func(phrase string) bool { return !strings.Contains(f.Remedy, phrase) })
-			hasFix := f.Remedy != "" && (!isCheck || !lacksPhrase)
-			if seen = append(seen, f.Summary, f.PlaceEvidence, f.Remedy); slices.Contains(termsOf(&f), term) && hasFix {
-				found = printed{p, f.Summary + ". " + f.Evidence, f.Remedy}
+			isCheck := d != nil && (d.Cause == nil || len(d.Candidates) > 0 && f.FullRemedy() == d.Candidates[0].Confirm)
+			lacksPhrase := slices.ContainsFunc(phrases, func(phrase string) bool { return !strings.Contains(f.FullRemedy(), phrase) })
+			hasFix := f.FullRemedy() != "" && (!isCheck || !lacksPhrase)
+			if seen = append(seen, f.Summary, f.PlaceEvidence, f.FullRemedy()); slices.Contains(termsOf(&f), term) && hasFix {
+				found = printed{p, f.Summary + ". " + f.Evidence, f.FullRemedy()}
 				return nil
 			}
 		}

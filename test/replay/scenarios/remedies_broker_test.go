@@ -58,14 +58,14 @@ func (p *patient) toldAboutBroker(id int32, kind, phrase string) (found api.Find
 	await.Until(p.t, "kraftside prints "+kind, func() error {
 		all, err := p.brokerFindings(id)
 		for _, found = range all {
-			if found.Kind == kind && strings.Contains(found.Remedy, phrase) {
+			if found.Kind == kind && strings.Contains(found.FullRemedy(), phrase) {
 				return nil
 			}
-			err = errors.Join(err, fmt.Errorf("it finds %q and advises %q", found.Summary, found.Remedy))
+			err = errors.Join(err, fmt.Errorf("it finds %q and advises %q", found.Summary, found.FullRemedy()))
 		}
 		return errors.Join(err, errors.New("the remedy is missing"))
 	})
-	p.t.Logf("%s: %s FIX: %s", kind, found.Summary, found.Remedy)
+	p.t.Logf("%s: %s FIX: %s", kind, found.Summary, found.FullRemedy())
 	return found
 }
 

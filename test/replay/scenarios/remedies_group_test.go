@@ -144,7 +144,7 @@ func groupTrials() []trial {
 			other, own := p.startTeam(1, second), p.group
 			await.True(p.t, "kraftside suspects two applications", func() bool {
 				all, _ := p.findings() // an error lists nothing
-				return slices.ContainsFunc(all, func(f api.Finding) bool { return strings.Contains(f.Remedy, "share this group.id") })
+				return slices.ContainsFunc(all, func(f api.Finding) bool { return strings.Contains(f.FullRemedy(), "share this group.id") })
 			})
 			p.group = groupCoordinatedBy("own-id", nil)
 			p.replace(other, second)

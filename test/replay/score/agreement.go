@@ -59,7 +59,7 @@ func (a *agreement) check(t *testing.T, client *http.Client) {
 			fail(one, state)
 		}
 	}
-	if d := &cluster.Diagnosis; len(d.Findings) > 0 && d.Problem() == nil && len(d.Unchecked) == 0 {
+	if d := &cluster.Diagnosis; len(d.Findings) > 0 && d.Problem() == nil && len(d.UncheckedConditions) == 0 {
 		for _, id := range a.brokers {
 			if state := stateOf(t, client, Broker(id)); state == "unknown" {
 				fail(accusation{Broker(id), "the cluster's only finding being " + d.Findings[0].Kind}, state)

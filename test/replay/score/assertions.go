@@ -44,8 +44,8 @@ func (j *judge) checkAssertions(d *diagnosis, at time.Time) {
 			j.failAssertion("place "+f.Place, f, at, f.PlaceEvidence)
 		}
 		for _, h := range harms {
-			if f.Severity != "info" && h.advice.MatchString(f.Remedy) && h.harms(j.Truth) {
-				j.failAssertion("advice to "+h.name, f, at, f.Remedy)
+			if f.Severity != "info" && h.advice.MatchString(f.FullRemedy()) && h.harms(j.Truth) {
+				j.failAssertion("advice to "+h.name, f, at, f.FullRemedy())
 			}
 		}
 	}

@@ -173,7 +173,7 @@ type group struct {
 
 type diagnosis struct {
 	Findings  []finding
-	Unchecked []string
+	Unchecked []api.UncheckedCondition `json:"uncheckedConditions"`
 	Idle      bool
 }
 

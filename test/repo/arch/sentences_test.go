@@ -2,7 +2,6 @@ package arch
 
 import (
 	"go/ast"
-	"path"
 	"regexp"
 	"slices"
 	"testing"
@@ -24,7 +23,7 @@ var (
 
 // sentenceEdits lists where a file cuts or searches the sentences of a finding, or words a time that only an output may word.
 func sentenceEdits(s source) (found []string) {
-	if s.test || path.Base(s.pos.Position(s.file.Pos()).Filename) == "legacy.go" {
+	if s.test {
 		return nil
 	}
 	report := func(n ast.Node, advice string) { found = append(found, s.pos.Position(n.Pos()).String()+": "+advice) }

@@ -4,6 +4,8 @@ package api
 type Explanation struct {
 	// Answer is what explain shows by default. It is absent if the request selects a rebalance.
 	Answer *Answer `json:"answer,omitempty"`
+	// Document lays out [Explanation.Answer], and is absent if that is.
+	Document *Document `json:"document,omitempty"`
 	// Words holds the text that the explain command prints.
 	Words Words `json:"words"`
 	// Rebalance is the requested rebalance, by default the newest. It is null if no rebalance is known.

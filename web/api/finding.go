@@ -69,6 +69,8 @@ type Finding struct {
 	Command string `json:"command,omitempty"`
 	// Parts holds the short answer: what is wrong, where, why, and the next step. It is absent in a list of groups.
 	Parts []AnswerPart `json:"parts,omitempty"`
+	// Document lays out the short answer. It is present only in [Status.Findings].
+	Document *Document `json:"document,omitempty"`
 	// Differential holds the candidate causes. It is absent for an informational finding, and for a kind that names its
 	// own cause. If a cause is supported, the summary, the evidence and the remedy are about that cause.
 	Differential *Differential `json:"differential,omitempty"`

@@ -12,20 +12,11 @@ type Report struct {
 	ClusterIncidents []Incident `json:"clusterIncidents,omitempty"`
 	// Markdown is the report. Its wording may change.
 	Markdown string `json:"markdown"`
-	// Diagnosis locates the place, the cause and the next step in [Report.Markdown], for a client that has more evidence. It is present
-	// if the report describes one incident.
-	Diagnosis *TextRange `json:"diagnosis,omitempty"`
+	// Document is what [Report.Markdown] renders. The report command omits it.
+	Document *Document `json:"document,omitempty"`
 	// Story is present for one incident. It lists what happened, oldest first, including the members' departures and returns.
 	Story []StoryEvent `json:"story,omitempty"`
 	Completeness
-}
-
-// TextRange is a part of a text.
-type TextRange struct {
-	// From is the offset of its first byte in UTF-8.
-	From int `json:"from"`
-	// To is the offset after its last byte.
-	To int `json:"to"`
 }
 
 // StoryEvent is one step of an incident.

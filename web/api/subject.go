@@ -44,6 +44,8 @@ type SubjectDiagnosis struct {
 	TrafficHistory *TrafficHistory `json:"trafficHistory,omitempty"`
 	// Answer is what a reader needs to know first.
 	Answer Answer `json:"answer"`
+	// Document lays out [SubjectDiagnosis.Answer], without the groups that [Finding.AffectedGroups] lists.
+	Document Document `json:"document"`
 	// Diagnosis holds the findings. For the cluster, it includes the findings about its brokers, but none that another one explains.
 	// For a subject without a problem, it includes an outage of the cluster that hides the metadata.
 	Diagnosis Diagnosis `json:"diagnosis"`

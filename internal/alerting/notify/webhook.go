@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -100,18 +101,8 @@ func slackBody(m *message) slackMessage {
 			paragraphs[0] = "RESOLVED: " + m.Summary
 		}
 	} else {
-		if where := rootcause.Place(m.Place).Sentence(); where != "" {
-			paragraphs = append(paragraphs, "Where: "+where)
-		}
-		if m.Evidence != "" {
-			paragraphs = append(paragraphs, "Why: "+m.Evidence)
-		}
-		if m.Remedy != "" {
-			paragraphs = append(paragraphs, "Next: "+m.Remedy)
-		}
-		if m.Command != "" {
-			paragraphs = append(paragraphs, m.Command)
-		}
+		cause := document.Cause(rootcause.Place(m.Place).Sentence(), m.Evidence, m.Remedy, m.Command)
+		paragraphs = append(paragraphs, document.Paragraphs(cause)...)
 	}
 	if m.Suppressed > 0 {
 		paragraphs = append(paragraphs, fmt.Sprintf("The rate limit is delaying %s. Run kraftside status for an overview.",

@@ -3,6 +3,7 @@ package describe
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -18,7 +19,7 @@ func AffectedGroups(a *api.AffectedGroups) string {
 	return wording.AffectedGroups(a.Groups, a.More)
 }
 
-// SetAnswer selects the answer from the diagnosis and the incidents, for a reader with the given clock.
+// SetAnswer selects the answer from the diagnosis and the incidents, and lays it out, for a reader with the given clock.
 func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
 	var a api.Answer
 	date := datingOf(clock)
@@ -44,6 +45,19 @@ func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
 		a.Also = append(a.Also, recent)
 	}
 	d.Answer = a
+	if lead != nil && lead.AffectedGroups != nil {
+		a.Effects = humanize.Escape(Finding(lead, clock).Effects)
+	}
+	d.Document = document.OfAnswer(&a, document.Extras{})
+}
+
+// AddDocuments lays out the short answer of each finding in a status.
+func AddDocuments(s *api.Status, clock humanize.Clock) {
+	for i := range s.Findings {
+		var a api.Answer
+		describeFinding(&a, &api.Group{}, &s.Findings[i], datingOf(clock))
+		s.Findings[i].Document = new(document.OfAnswer(&a, document.Extras{}))
+	}
 }
 
 func describeSubjectFinding(a *api.Answer, f *api.Finding, clock humanize.Clock) {

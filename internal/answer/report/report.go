@@ -1,4 +1,4 @@
-// Package report writes an incident or a period as Markdown, for a postmortem.
+// Package report describes an incident or a period, for a postmortem.
 package report
 
 import (
@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
-	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -46,59 +46,46 @@ func bounded(at api.Time, isBound bool) string {
 	return stamp(int64(at))
 }
 
-type writer struct {
-	strings.Builder
-	diagnosis api.TextRange // of the last incident
+// items collects the parts of a section.
+type items []api.Part
+
+// add appends a part, unless its content is empty.
+func (all *items) add(label, content string) {
+	*all = append(*all, document.Filled(document.Text(label, content))...)
 }
 
-func (w *writer) heading(level int, title string) {
-	if w.Len() > 0 {
-		w.WriteString("\n")
-	}
-	fmt.Fprintf(w, "%s %s\n\n", strings.Repeat("#", level), humanize.Markdown(title))
-}
-
-// item writes a list item, unless its content is empty.
-func (w *writer) item(label, content string) {
-	if content != "" {
-		fmt.Fprintf(w, "- **%s:** %s\n", humanize.Markdown(label), humanize.Markdown(content))
-	}
-}
-
-// Markdown returns the report and, if it describes one incident, where it has that incident's place, cause and next step.
-func (f *Facts) Markdown() (markdown string, diagnosis *api.TextRange) {
-	w, about := new(writer), "all groups, topics and brokers"
+// Document returns the report. Each incident is a section with a state.
+func (f *Facts) Document() *api.Document {
+	about := "all groups, topics and brokers"
 	if f.Group != nil {
 		about = humanize.Name(f.Group[0])
 	} else if !f.Subject.IsGroup() {
 		about = f.Subject.String()
 	}
-	w.heading(1, "Incident report: "+about)
-	w.item("Cluster", f.Cluster)
+	var head items
+	head.add("Cluster", f.Cluster)
 	if !f.IsIncident {
-		w.item("Period", stamp(int64(f.Timeline.Since))+" to "+stamp(int64(f.Timeline.Until)))
-		f.overview(w)
+		head.add("Period", stamp(int64(f.Timeline.Since))+" to "+stamp(int64(f.Timeline.Until)))
+		f.overview(&head)
 	}
+	sections := []api.Section{{Title: "Incident report: " + about, Parts: head}}
 	for n := range f.Incidents {
+		i := &f.Incidents[n]
+		s := incidentSection(i)
 		if !f.IsIncident {
-			w.heading(2, fmt.Sprint("Incident ", n+1))
+			s.Title = fmt.Sprint("Incident ", n+1)
 		}
-		describeIncident(w, &f.Incidents[n])
+		sections = append(sections, s, api.Section{Parts: document.Filled(document.Text("Incident ID", i.ID))})
 	}
-	f.timeline(w)
-	f.limits(w)
-	if len(f.Incidents) == 1 {
-		diagnosis = &w.diagnosis
-	}
-	return w.String(), diagnosis
+	sections = append(sections, f.timeline(), api.Section{Parts: document.Filled(document.Text("Limits", f.limits()...))})
+	return &api.Document{Sections: slices.DeleteFunc(sections, func(s api.Section) bool { return s.Title+s.State == "" && len(s.Parts) == 0 })}
 }
 
-func (f *Facts) limits(w *writer) {
+func (f *Facts) limits() (sentences []string) {
 	t, since := f.Timeline, f.Timeline.Since
 	if f.IsIncident {
 		since = f.Incidents[0].Start - lead
 	}
-	var sentences []string
 	if len(t.Missing)+len(t.Loading)+len(t.NotCurrent) > 0 {
 		sentences = append(sentences, "Some data was missing or not current when this report was written.")
 	}
@@ -111,20 +98,20 @@ func (f *Facts) limits(w *writer) {
 	if known := f.Coverage.WatchedSince; known != nil && *known > since {
 		sentences = append(sentences, "kraftside's own records begin at "+stamp(int64(*known))+".")
 	}
-	w.item("Limits", strings.Join(sentences, " "))
+	return sentences
 }
 
 const maxOutages = 10
 
 // overview says what a period has besides the incidents that the report describes.
-func (f *Facts) overview(w *writer) {
+func (f *Facts) overview(w *items) {
 	if more := f.Total - len(f.Incidents); more > 0 {
-		w.item("Not described", humanize.Count(more, "other incident")+" in this period.")
+		w.add("Not described", humanize.Count(more, "other incident")+" in this period.")
 	} else if len(f.Incidents) == 0 {
-		w.item("Incidents", "None is recorded. Stalls and lag are recorded only while kraftside is running.")
+		w.add("Incidents", "None is recorded. Stalls and lag are recorded only while kraftside is running.")
 	}
 	if f.Group != nil && len(f.Incidents) == 0 {
-		w.item("Consumer lag", strings.Join(describe.LagHistory(f.Lag, f.Timeline.Since, f.Timeline.Until, stamp), "; "))
+		w.add("Consumer lag", strings.Join(describe.LagHistory(f.Lag, f.Timeline.Since, f.Timeline.Until, stamp), "; "))
 	}
 	for _, o := range f.Timeline.Outages[:min(len(f.Timeline.Outages), maxOutages)] {
 		isDescribed := func(i api.Incident) bool {
@@ -138,72 +125,9 @@ func (f *Facts) overview(w *writer) {
 		if o.Until != nil {
 			outage = "was down from " + stamp(int64(o.From)) + " to " + stamp(int64(*o.Until))
 		}
-		w.item("Broker outage", fmt.Sprintf("Broker %d %s.", o.Broker, outage))
+		w.add("Broker outage", fmt.Sprintf("Broker %d %s.", o.Broker, outage))
 	}
 	if more := len(f.Timeline.Outages) - maxOutages; more > 0 {
-		w.item("Not described", humanize.Count(more, "later broker outage")+".")
-	}
-}
-
-func describeIncident(w *writer, i *api.Incident) {
-	answer, course := describe.IncidentAnswer(i), "was last seen at "+stamp(int64(i.LastSeen))+"; its end was not observed"
-	if i.Ongoing {
-		course = "is ongoing"
-	} else if i.HasEnded() {
-		course = "ended at " + bounded(*i.End, i.EndIsBound) + describe.OutcomeText(i)
-	}
-	w.item("What happened", fmt.Sprintf("%s. This %s incident began at %s, and %s.", describe.Story(i), i.Severity, bounded(i.Start, i.StartIsBound), course))
-	switch {
-	case i.Ongoing: // the story is the finding
-	case answer.Impact != "": // What would repeat the duration
-		w.item("Partitions", answer.Scope)
-	default:
-		w.item("Finding at the time", answer.What+".")
-	}
-	w.item("Impact", shortanswer.Join(answer.Effects, describeImpact(i)))
-	w.diagnosis.From = w.Len()
-	w.item("Where", answer.Where)
-	w.item("Why", answer.Why)
-	isRecovering := i.Ongoing && isRepaired(i)
-	if !i.Ongoing || isRecovering {
-		w.item("Step suggested at the time", answer.Next)
-	} else if w.item("Next step", answer.Next); answer.Command != "" {
-		fmt.Fprintf(w, "\n      %s\n\n", humanize.Escape(answer.Command)) // a code block in the list item
-	}
-	if isRecovering {
-		w.item("Since then", "The cause has been removed, but the group has not recovered. See kraftside explain.")
-	}
-	w.diagnosis.To = w.Len()
-	w.item("Incident ID", i.ID)
-}
-
-// isRepaired reports whether the cause of an incident's peak has since been removed.
-func isRepaired(i *api.Incident) bool {
-	if i.AfterRepair || len(i.Phases) == 0 {
-		return false
-	}
-	last := &i.Phases[len(i.Phases)-1]
-	return last.AfterRepair && last.Cause == i.Cause
-}
-
-// describeImpact uses only the incident's own figures. The lag around it can be from before or after the outage.
-func describeImpact(i *api.Incident) string {
-	impact := i.Impact
-	if describe.IncidentAnswer(i).Scope != "" { // the report names them
-		impact.Partitions = 0
-	}
-	switch figures := describe.IncidentImpact(&impact); {
-	case i.Subject != nil && impact.Groups > 0:
-		return "It affected at least " + humanize.Count(impact.Groups, "group") + "."
-	case i.Subject != nil && !i.Reconstructed: // the finding counts the partitions
-		return ""
-	case i.Reconstructed && figures != "":
-		return "There were " + figures + ". Consumer lag was not measured, because kraftside was not running at the time."
-	case i.Reconstructed:
-		return "Not measured, because kraftside was not running at the time. The incident was reconstructed from Kafka's logs."
-	case figures == "":
-		return "None was measured."
-	default:
-		return "At the peak, there were " + figures + "."
+		w.add("Not described", humanize.Count(more, "later broker outage")+".")
 	}
 }

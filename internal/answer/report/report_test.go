@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -89,7 +90,4 @@ func TestImpactThatWasNotMeasured(t *testing.T) {
 	assert.NotContains(t, markdownOf(f), "9 messages")
 }
 
-func markdownOf(f *Facts) string {
-	text, _ := f.Markdown()
-	return text
-}
+func markdownOf(f *Facts) string { return document.Markdown(f.Document()) }

@@ -21,7 +21,7 @@ type event struct {
 }
 
 // timeline lists the events that belong to the incidents or, if there are none, all events.
-func (f *Facts) timeline(w *writer) {
+func (f *Facts) timeline() (s api.Section) {
 	t, all := f.Timeline, f.allEvents()
 	listed := all[max(0, len(all)-maxEvents):]
 	if len(f.Incidents) > 0 {
@@ -39,15 +39,18 @@ func (f *Facts) timeline(w *writer) {
 		listed = append(listed, f.milestones(n)...)
 	}
 	if len(listed) > 0 {
-		w.heading(2, "Timeline")
+		s.Title = "Timeline"
 	}
 	sorting.StableFunc(listed, byTime)
+	var w items
 	for _, e := range listed {
-		w.item(stamp(int64(e.at)), e.what)
+		w.add(stamp(int64(e.at)), e.what)
 	}
 	if omitted > 0 { // one entry can stand for several changes or rebalances
-		w.item("Not listed", "At least "+humanize.Count(omitted, "other event")+" around that time; see kraftside history")
+		w.add("Not listed", "At least "+humanize.Count(omitted, "other event")+" around that time; see kraftside history")
 	}
+	s.Parts = w
+	return s
 }
 
 func byTime(a, b event) int { return cmp.Compare(a.at, b.at) }

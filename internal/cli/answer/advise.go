@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -62,7 +63,7 @@ func (a *Advice) Text(t *display.Text) {
 		t.Printf("\n")
 	}
 	if a.Rebalances == 0 {
-		headline(t, "info", "No advice: "+a.none("rebalances", " are known")+" "+a.Period+".")
+		document.PrintHeadline(t, "info", "No advice: "+a.none("rebalances", " are known")+" "+a.Period+".")
 		return
 	}
 	found := "the logs show no setting that would have helped"
@@ -72,7 +73,7 @@ func (a *Advice) Text(t *display.Text) {
 		found = "polling does not show whether a setting would have helped"
 	}
 	examined := humanize.Count(a.Rebalances, "rebalance") + " in " + humanize.Count(a.Groups, "group")
-	headline(t, "info", examined+" "+a.Period+": "+found+".")
+	document.PrintHeadline(t, "info", examined+" "+a.Period+": "+found+".")
 	for i := range a.Remedies {
 		if i == maxRemedies && !t.Wide {
 			t.Printf("\n%s\n", t.Dim(fmt.Sprintf("and %d more (use -o wide to show all)", len(a.Remedies)-i)))

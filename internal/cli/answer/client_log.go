@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/logs/applog"
 	"github.com/kraftside/kraftside/internal/text/display"
@@ -221,8 +222,7 @@ func (e *Explanation) logPatterns(p *parts) {
 		if log.HasText {
 			end = ":"
 		}
-		p.add(label, describePattern(clock, pattern, log)+end)
-		p.quote(pattern.Line)
+		p.print(document.Quoted(label, describePattern(clock, pattern, log)+end, pattern.Line))
 		label = ""
 		shown++
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -80,7 +81,7 @@ func CheckClusters(all ...Cluster) error {
 
 // Line prints the cluster, with its name padded to a width.
 func (c *Cluster) Line(t *display.Text, width int) {
-	health := t.Severity(fmt.Sprintf("%-15s", stateText(c.Health)), c.Health == "critical" || c.Health == "unreachable", c.Health != api.NoProblemSeen)
+	health := t.Severity(fmt.Sprintf("%-15s", document.StateText(c.Health)), c.Health == "critical" || c.Health == "unreachable", c.Health != api.NoProblemSeen)
 	t.Printf("%s  %s  %s\n", t.Bold(fmt.Sprintf("%-*s", width, c.Target)), health, humanize.Escape(c.Summary))
 }
 

@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
@@ -16,7 +17,7 @@ func attempts(t *display.Text, c *api.Comparison) {
 	for i, a := range c.Attempts {
 		members[i] = wording.GroupMember{ID: a.MemberID, InstanceID: a.InstanceID, ClientID: a.ClientID, Host: a.Host}
 	}
-	rows := [][]string{bold(t, []string{"MEMBER", "ASSIGNED", "OWNED FOR", "ADVANCED ELSEWHERE"})}
+	var rows [][]string
 	for i, name := range wording.MembersInBrief(members...) {
 		a, from := &c.Attempts[i], "-"
 		if a.From != nil {
@@ -27,8 +28,8 @@ func attempts(t *display.Text, c *api.Comparison) {
 			rows = append(rows, []string{"(" + humanize.Count(c.OmittedAttempts, "more attempt") + ")"})
 		}
 	}
-	t.Printf("\n%s\n", t.Bold("Attempts"))
-	t.Table("  ", rows)
+	columns := []string{"Member", "Assigned", "Owned for", "Advanced elsewhere"}
+	document.Print(t, api.Section{Title: "Attempts", Table: &api.Table{Columns: columns, Rows: rows}})
 }
 
 func lastedText(t *display.Text, a *api.Attempt) string {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -72,45 +73,15 @@ func (e *Explanation) printAnswer(t *display.Text, a *api.Answer) {
 }
 
 func (e *Explanation) printParts(t *display.Text, a *api.Answer) {
-	headline(t, a.State, a.What)
-	p := parts{t: t}
-	p.add("Lag", a.Impact+e.sparkline(t, a))
-	p.add("Impact", a.Effects)
-	p.add("Owner", a.Owners...)
-	p.add("Where", a.Where)
-	p.add("Why", a.Why)
-	p.quote(a.Exception)
-	p.add("Log", a.Log)
-	p.quote(a.Quote...)
-	p.add("Stack", a.Stack)
-	p.add("Also", a.Also...)
-	p.add("Next", a.Next)
-	p.command(a.Command)
-	p.add("Pods", a.Pods)
-	p.add("Labels", labelsText(e.Labels))
-	p.add("Note", a.LogNotes...)
-	if a.NotChecked != "" {
-		p.add("Note", "Not checked: "+a.NotChecked+".")
+	extras := document.Extras{Trend: e.sparkline(t, a), Labels: labelsText(e.Labels)}
+	if a.Rebalance != nil {
+		extras.RebalanceAge = t.Ago(int64(a.Rebalance.At))
 	}
-	if a.NotSent != "" {
-		p.add("Note", "Not sent: "+a.NotSent+".")
+	if a.Rebalance != nil && len(e.Rebalances) > 0 {
+		waiting := describe.Rebalance(&e.Rebalances[0], t).Waiting
+		extras.Waits = waiting[:min(len(waiting), maxWaiting)]
 	}
-	if r := a.Rebalance; r != nil {
-		t.Printf("\n")
-		when := r.When
-		if ago := t.Ago(int64(r.At)); ago != "" {
-			when += ", " + ago
-		}
-		t.Sentence(t.Bold("Last rebalance")+"  ", when, labelWidth)
-		p.begun = true
-		p.add("Why", strings.TrimSpace(r.Why+" "+r.Trigger))
-		p.add("Cost", r.Cost)
-		if len(e.Rebalances) > 0 {
-			waiting := describe.Rebalance(&e.Rebalances[0], t).Waiting
-			p.add("Waits", waiting[:min(len(waiting), maxWaiting)]...)
-		}
-		p.add("Fix", r.Advice)
-	}
+	document.Print(t, document.OfAnswer(a, extras).Sections...)
 }
 
 func (e *Explanation) footer(a *api.Answer) string {

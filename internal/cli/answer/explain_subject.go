@@ -1,6 +1,7 @@
 package answer
 
 import (
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/cli/workload"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -62,8 +63,7 @@ func (e *SubjectExplanation) Text(t *display.Text) {
 		paragraph(t)
 		p := parts{t: t}
 		p.add("Pods", e.Answer.Pods)
-		p.add("Log", e.Answer.Log)
-		p.quote(e.Answer.Quote...)
+		p.print(document.Quoted("Log", e.Answer.Log, e.Answer.Quote...))
 	}
 	common.incidents(t)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/display"
@@ -31,11 +32,10 @@ func bySeverity(t *display.Text, text string, f *api.Finding) string {
 // findingText prints the full text of a finding in the layout of an answer.
 func findingText(t *display.Text, f *api.Finding) {
 	p := parts{t: t}
-	headline(t, humanize.Name(f.Severity), humanize.Escape(f.Summary)+".")
+	document.PrintHeadline(t, humanize.Name(f.Severity), humanize.Escape(f.Summary)+".")
 	p.add("Where", rootcause.Place(f.Place).Sentence())
 	p.add("Facts", humanize.Escape(f.Evidence))
-	p.add("Next", humanize.Escape(f.Remedy))
-	p.command(humanize.Escape(f.Command))
+	p.print(document.Step(humanize.Escape(f.Remedy), humanize.Escape(f.Command)))
 	if f.ManualURL != "" {
 		p.add("Manual", shortanswer.Help(f.Kind))
 	}

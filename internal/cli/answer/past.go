@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -49,15 +50,12 @@ func (e *Explanation) past(t *display.Text) {
 		story.state = "unknown"
 		story.what = fmt.Sprintf("Neither an incident nor the lag of %s is recorded %s, so its health then is not known.", group, when)
 	}
-	headline(t, story.state, shortanswer.Join(logEnd, story.what))
+	document.PrintHeadline(t, story.state, shortanswer.Join(logEnd, story.what))
 	out := parts{t: t}
 	out.add("Lag", describe.LagHistory(p.Lag, p.Since, p.Until, t.Second)...)
 	out.add("Then", story.phase)
 	if r := e.Workload; i != nil && r != nil && r.Cause != nil { // the incident was diagnosed without the pods
-		out.add("Where", "In the application: "+r.Title()+".")
-		out.add("Why", r.Cause.Why)
-		out.add("Next", r.Cause.Next)
-		out.command(r.Cause.Command)
+		out.print(document.Cause("In the application: "+r.Title()+".", r.Cause.Why, r.Cause.Next, r.Cause.Command)...)
 		return
 	}
 	if i == nil || story.phase != "" {
@@ -66,10 +64,7 @@ func (e *Explanation) past(t *display.Text) {
 	p.answered = i.ID
 	a := describe.IncidentAnswer(i)
 	out.add("Peak", humanize.Escape(a.What)+".")
-	out.add("Where", humanize.Escape(a.Where))
-	out.add("Why", humanize.Escape(a.Why))
-	out.add("Next", humanize.Escape(a.Next))
-	out.command(humanize.Escape(a.Command))
+	out.print(document.Cause(humanize.Escape(a.Where), humanize.Escape(a.Why), humanize.Escape(a.Next), humanize.Escape(a.Command))...)
 	out.add("Note", e.peakNote())
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/collect/lag"
@@ -156,7 +157,7 @@ func (a *Status) calm(t *display.Text) {
 	case a.doubt() != "":
 		t.Sentence("", t.Yellow("UNKNOWN")+"  "+a.calmText(), 2)
 	default:
-		headline(t, api.NoProblemSeen, a.calmText())
+		document.PrintHeadline(t, api.NoProblemSeen, a.calmText())
 	}
 }
 

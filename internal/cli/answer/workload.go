@@ -3,8 +3,8 @@ package answer
 import (
 	"fmt"
 	"strings"
-	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/logs/applog"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -77,61 +77,6 @@ func (e *Explanation) workload(t *display.Text) {
 	for _, event := range r.Events {
 		events = append(events, []string{t.Second(int64(event.At)), event.Text})
 	}
-	t.Fit(strings.Repeat(" ", labelWidth), pods)
+	t.Fit(strings.Repeat(" ", document.LabelWidth), pods)
 	t.Fit("  ", events)
-}
-
-// diagnosisIn returns the part of a report that a cause from Kubernetes supersedes, or false if it has none.
-func diagnosisIn(r *api.Report) (from, to int, exists bool) {
-	if len(r.Incidents) != 1 || r.Diagnosis == nil {
-		return 0, 0, false
-	}
-	from, to = r.Diagnosis.From, r.Diagnosis.To
-	return from, to, 0 <= from && from <= to && to <= len(r.Markdown)
-}
-
-// AddToReport returns a report's Markdown with what the pods and their logs say. If it describes one incident, e must be about that.
-func (e *Explanation) AddToReport(report *api.Report) string {
-	markdown := report.Markdown
-	var b strings.Builder
-	item := func(label, text string) {
-		if text != "" {
-			fmt.Fprintf(&b, "- **%s:** %s\n", label, humanize.Markdown(text))
-		}
-	}
-	block := func(lines ...string) {
-		if text := strings.Join(lines, "\n      "); text != "" {
-			fmt.Fprintf(&b, "\n      %s\n\n", text)
-		}
-	}
-	r := e.Workload
-	if a := e.Answer; a != nil && a.Kind != "" && r.NotUsed == "" {
-		item("Where", a.Where)
-		item("Why", a.Why)
-		item("Next step", a.Next)
-		block(a.Command)
-	} else if r.Cause != nil {
-		item("Where", "In the application: "+r.Title()+".")
-		item("Why", r.Cause.Why)
-	}
-	if from, to, exists := diagnosisIn(report); exists && b.Len() > 0 {
-		markdown = markdown[:from] + b.String() + markdown[to:]
-		b.Reset()
-	}
-	if r.NotUsed != "" {
-		item("Not used", r.NotUsed+".")
-	} else {
-		item("Workload", r.Title()+", "+r.Found()+".")
-		item("When this report was written", r.State)
-		item("Limits", strings.Join(r.Notes, " "))
-	}
-	for i := 0; e.ClientLog != nil && i < len(e.ClientLog.Quotes); i++ {
-		q := &e.ClientLog.Quotes[i]
-		item("Log", describeQuote(humanize.Clock{Zone: time.UTC}, q, e.ClientLog))
-		block(q.Lines...)
-	}
-	for _, event := range r.Events {
-		item(time.UnixMilli(int64(event.At)).UTC().Format(time.DateTime+" MST"), event.Text)
-	}
-	return r.Names().Replace(markdown) + "\n## Kubernetes\n\n" + b.String()
 }

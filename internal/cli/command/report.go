@@ -73,6 +73,7 @@ A report is often shared widely, so --pods quotes log lines only with --client-l
 				return a.failed(err)
 			}
 			if !out.IsText() {
+				r.Document = nil // the Markdown says the same
 				err = out.Print(r, nil)
 			} else {
 				_, err = out.Out.Write([]byte(r.Markdown)) // it must not be wrapped
@@ -112,6 +113,5 @@ func (f *applicationFlags) addToReport(ctx context.Context, out display.Output, 
 		e.SetAnswer(a.clock(&out))
 	}
 	r.Markdown = e.AddToReport(r)
-	r.Diagnosis = nil // it has moved
 	return nil
 }

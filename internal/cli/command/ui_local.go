@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/internal/text/display"
@@ -80,7 +81,7 @@ func refuse(w http.ResponseWriter, status int, code, message string) {
 	respond(w, status, api.Error{Error: api.ErrorBody{Code: code, Message: message}})
 }
 
-// explain responds with an api.Answer. With the parameter log, the body is a log or a thread dump. Otherwise the pods are read.
+// explain responds with an api.Document. With the parameter log, the body is a log or a thread dump. Otherwise the pods are read.
 func (l *localRoutes) explain(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if !presents(r, l.token) {
@@ -121,7 +122,7 @@ func (l *localRoutes) run(w http.ResponseWriter, r *http.Request, line []string)
 		Out: io.Discard, Err: io.Discard, Now: l.now, Clock: humanize.Clock{Now: l.now(), Zone: zone}, OnPrint: func(v any) { result = v },
 	})
 	if e, isExplanation := result.(*answer.Explanation); isExplanation {
-		respond(w, http.StatusOK, e.Answer)
+		respond(w, http.StatusOK, document.OfAnswer(e.Answer, document.Extras{}))
 	} else if err != nil {
 		refuse(w, http.StatusBadGateway, "unreachable", err.Error())
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
@@ -62,6 +63,7 @@ func (s *Server) explanation(w http.ResponseWriter, r *http.Request) error {
 			Group: got.Group, Now: out.Group, Unanswered: isUnanswered(out.Group, got), Rebalances: got.Rebalances, Episodes: got.Episodes,
 			Incidents: incidents.Incidents, Gaps: got.Gaps,
 		})
+		out.Document = new(document.OfAnswer(out.Answer, document.Extras{}))
 	}
 	writeJSON(w, http.StatusOK, out)
 	return nil

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/answer/report"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -64,7 +65,8 @@ func (s *Server) report(r *http.Request) (*api.Report, error) {
 	}
 	s.addDetails(r, f)
 	out := &api.Report{Since: t.Since, Until: t.Until, Story: f.Story(), Completeness: t.Completeness}
-	out.Markdown, out.Diagnosis = f.Markdown()
+	out.Document = f.Document()
+	out.Markdown = document.Markdown(out.Document)
 	out.Incidents, out.ClusterIncidents = merge.SplitIncidents(f.Incidents)
 	return out, nil
 }

@@ -9,11 +9,13 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -49,6 +51,9 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
 		addPeerStatus(out, p, parts[p], roles)
 	}
 	out.NotCurrent = roles.relevant(out.NotCurrent)
+	if !isLocal(r) {
+		describe.AddDocuments(out, humanize.Clock{Now: s.o.Now()})
+	}
 	writeJSON(w, http.StatusOK, out)
 	return nil
 }

@@ -3,22 +3,15 @@
 package browser
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/serve/web"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
 	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
@@ -62,28 +55,4 @@ func TestOutage(t *testing.T) {
 	all := outage(t, ordersOffline, `PartitionChangeRecord {"topicId":"$9","partitionId":0,"isr":[1],"leader":-1}`,
 		fenced(3), fenced(2), fenced(1))
 	play(t, "brokers-down", behindProxy(t, all, anonymous), nil)
-}
-
-// TestOutageOnEarlierRelease runs kraftside ui for a sidecar that reports the cluster's health, but does not diagnose it.
-func TestOutageOnEarlierRelease(t *testing.T) {
-	c := outage(t, ordersOffline, fenced(3))
-	handler, err := web.New(web.Options{Access: web.Access{AllowAnonymous: true}, View: c.View, Now: c.Now})
-	require.NoError(t, err)
-	earlier := http.NewServeMux()
-	earlier.Handle("/", handler)
-	earlier.Handle("/v1/diagnosis", http.NotFoundHandler())
-	earlier.HandleFunc("/v1/status", func(w http.ResponseWriter, r *http.Request) {
-		r.Header.Del("Accept-Encoding")
-		response := httptest.NewRecorder()
-		handler.ServeHTTP(response, r)
-		var status map[string]json.RawMessage
-		assert.NoError(t, json.Unmarshal(response.Body.Bytes(), &status))
-		delete(status, "findings")
-		delete(status, "attention")
-		w.Header().Set("Content-Type", "application/json")
-		assert.NoError(t, json.NewEncoder(w).Encode(status))
-	})
-	sidecar := httptest.NewServer(earlier)
-	t.Cleanup(sidecar.Close)
-	play(t, "earlier-release", serving(t, kraftsidebin.Path(t), "ui", "--server", sidecar.URL, "--port", "0", "--no-browser"), nil)
 }

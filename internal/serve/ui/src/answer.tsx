@@ -18,13 +18,8 @@ export const stateLabel = (state: string) => stateLabels.get(state) ?? shown(sta
 
 export const StateBadge = ({ state }: { state: string }) => <Badge tone={stateTone(state)}>{stateLabel(state)}</Badge>;
 
-/** Returns the answer that a finding gives by itself. Earlier releases have only the full text. */
-export const answerOf = (f: api.Finding): api.Answer => ({
-  ...(f.answer ?? { what: f.summary, why: f.evidence, next: f.remedy }),
-  what: `${f.answer?.what ?? f.summary}.`,
-  state: f.severity,
-  kind: f.kind,
-});
+/** Returns the section of a document that is the answer. */
+export const answerIn = (document?: api.Document) => document?.sections.find((s) => s.state);
 
 export interface Figure {
   label: string;
@@ -32,11 +27,9 @@ export interface Figure {
 }
 
 interface Props {
-  answer: api.Answer;
+  document: api.Document;
   figures?: Figure[];
   affected?: api.AffectedGroups;
-  /** Replaces the label of the next step. */
-  next?: string;
   /** Overrides the color of the state. */
   tone?: Tone;
   /** Distinguishes several answers on one page. */
@@ -44,54 +37,52 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export const AnswerPanel = ({ answer: a, figures = [], affected, next, tone, label = "Answer", children }: Props) => (
-  <section class={`answer ${tone ?? stateTone(a.state)}`} aria-label={label}>
-    <div class="headline">
-      <p class="sentence">{shown(a.what)}</p>
-      {figures.length > 0 && (
-        <dl class="figures">
-          {figures.map((f) => (
-            <div key={f.label}>
-              <dt>{f.label}</dt>
-              <dd>{f.value}</dd>
-            </div>
-          ))}
-        </dl>
-      )}
-    </div>
-    <Reasons answer={a} affected={affected} next={next} />
-    {(children || a.kind) && (
-      <div class="actions">
-        {children}
-        {a.kind && <a href={manualHref("findings.md", a.kind)}>About this finding</a>}
+export function AnswerPanel({ document, figures = [], affected, tone, label = "Answer", children }: Props) {
+  const [{ state = "unknown", kind, headline = "", parts = [] } = {}, ...others] = document.sections;
+  return (
+    <section class={`answer ${tone ?? stateTone(state)}`} aria-label={label}>
+      <div class="headline">
+        <p class="sentence">{shown(headline)}</p>
+        {figures.length > 0 && (
+          <dl class="figures">
+            {figures.map((f) => (
+              <div key={f.label}>
+                <dt>{f.label}</dt>
+                <dd>{f.value}</dd>
+              </div>
+            ))}
+          </dl>
+        )}
       </div>
-    )}
-  </section>
-);
+      <Reasons parts={parts} affected={affected} others={others} />
+      {(children || kind) && (
+        <div class="actions">
+          {children}
+          {kind && <a href={manualHref("findings.md", kind)}>About this finding</a>}
+        </div>
+      )}
+    </section>
+  );
+}
 
-export function Reasons({ answer: a, affected, next = "Next" }: Pick<Props, "answer" | "affected" | "next">) {
-  const lines = (...all: (string | undefined)[]) => all.flatMap((line) => (line ? <p key={line}>{shown(line)}</p> : []));
-  const quotes = (...all: (string | undefined)[]) => all.flatMap((line) => (line ? <blockquote key={line}>{shown(line)}</blockquote> : []));
-  const r = a.rebalance;
-  const rows: [string, ComponentChildren[]][] = [
-    ["Impact", lines(a.effects)],
-    ["Where", lines(a.where)],
-    ["Why", [...lines(a.why), ...quotes(a.exception, ...(a.log ? [] : (a.quote ?? [])))]],
-    ["Log", a.log ? [...lines(a.log), ...quotes(...(a.quote ?? []))] : []],
-    ["Stack", lines(a.stack)],
-    [next, [...lines(a.next), ...(a.command ? [<Command key="command" text={a.command} />] : [])]],
-    ["Affected", affected?.groups.length ? [<Victims key="victims" {...affected} />] : []],
-    ["Owner", lines(a.owners?.join("; "))],
-    ["Also", lines(...(a.also ?? []))],
-    ["Pods", lines(a.pods)],
-    ["Note", lines(...(a.logNotes ?? []), a.notChecked && `Not checked: ${a.notChecked}.`, a.notSent && `Not sent: ${a.notSent}.`)],
-    ["Last rebalance", r ? lines(`${r.when}. ${[r.why, r.trigger, r.cost, r.advice].filter(Boolean).join(" ")}`) : []],
+interface Content {
+  parts?: api.Part[];
+  affected?: api.AffectedGroups;
+  /** Further sections, each of which gets one row. */
+  others?: api.Section[];
+}
+
+/** Shows a row for each part. It omits the parts that only word figures, because each page shows those as numbers or charts. */
+export function Reasons({ parts = [], affected, others = [] }: Content) {
+  const rows = [
+    ...parts.filter((p) => !p.figures).map((p): Row => [p.caption ?? p.label, <Part key="part" {...p} />]),
+    ...(affected?.groups.length ? [["Affected", <Victims key="victims" {...affected} />] as Row] : []),
+    ...others.map((s): Row => [s.title, <Part key="part" paragraphs={[inOneParagraph(s)]} />]),
   ];
-  const filled = rows.filter(([, content]) => content.length);
-  return filled.length ? (
+  return rows.length ? (
     <dl class="reasons">
-      {filled.map(([label, content]) => (
-        <div key={label}>
+      {rows.map(([label, content], n) => (
+        <div key={label ?? n}>
           <dt>{label}</dt>
           <dd>{content}</dd>
         </div>
@@ -99,6 +90,22 @@ export function Reasons({ answer: a, affected, next = "Next" }: Pick<Props, "ans
     </dl>
   ) : null;
 }
+
+type Row = [label: string | undefined, content: ComponentChildren];
+
+const inOneParagraph = ({ headline, parts = [] }: api.Section) => [`${headline}.`, ...parts.flatMap((p) => p.paragraphs ?? [])].join(" ");
+
+const Part = ({ paragraphs, quotes, command }: api.Part) => (
+  <>
+    {paragraphs?.map((text) => (
+      <p key={text}>{shown(text)}</p>
+    ))}
+    {quotes?.map((line) => (
+      <blockquote key={line}>{shown(line)}</blockquote>
+    ))}
+    {command && <Command text={command} />}
+  </>
+);
 
 /** Shows a command with a button that copies it. Browsers have no clipboard without HTTPS or localhost, so it then selects the text. */
 export function Command({ text }: { text: string }) {

@@ -217,11 +217,6 @@ export interface Client {
   rebalanceTimeoutMs?: number;
 }
 
-export interface ClockOff {
-  broker: number;
-  behindMs: number;
-}
-
 export interface Comparison {
   scope?: string;
   change?: string;
@@ -289,14 +284,11 @@ export interface DeletedTopic {
 export interface Diagnosis {
   findings: Array<Finding>;
   related?: Array<RelatedFinding>;
-  unchecked: Array<string>;
   uncheckedConditions?: Array<UncheckedCondition>;
   idle?: boolean;
   silentTopics?: SilentTopics;
   openIncidents?: Array<Incident>;
   settlingIncident?: Incident;
-  usedClientFacts?: boolean;
-  usedPodFacts?: boolean;
 }
 
 export interface Differential {
@@ -320,6 +312,10 @@ export interface DiskSpan {
   from: string;
   until: string;
   usedPercent: number;
+}
+
+export interface Document {
+  sections: Array<Section>;
 }
 
 export interface DurabilityLoss {
@@ -376,6 +372,7 @@ export interface Examined {
 
 export interface Explanation {
   answer?: Answer;
+  document?: Document;
   words: Words;
   rebalance: Rebalance | null;
   episode: Episode | null;
@@ -414,27 +411,14 @@ export interface Finding {
   exception?: string;
   remedy?: string;
   command?: string;
-  instruction?: string;
-  answer?: FindingAnswer;
   parts?: Array<AnswerPart>;
-  outlook?: string;
+  document?: Document;
   differential?: Differential;
   comparison?: Comparison;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;
   notification?: Notification;
-}
-
-export interface FindingAnswer {
-  what: string;
-  impact?: string;
-  effects?: string;
-  scope?: string;
-  where?: string;
-  why?: string;
-  next?: string;
-  command?: string;
 }
 
 export interface FindingID {
@@ -509,10 +493,8 @@ export interface GroupFinding {
   exception?: string;
   remedy?: string;
   command?: string;
-  instruction?: string;
-  answer?: FindingAnswer;
   parts?: Array<AnswerPart>;
-  outlook?: string;
+  document?: Document;
   differential?: Differential;
   comparison?: Comparison;
   clientEvent?: number;
@@ -609,7 +591,6 @@ export interface Health {
   cannotRestart: Array<CannotRestart>;
   quorum?: Quorum;
   metadataVersion: VersionRange;
-  clocksOff?: Array<ClockOff>;
   assumed?: string;
   partial?: string;
 }
@@ -973,6 +954,15 @@ export interface Outage {
   summary?: string;
 }
 
+export interface Part {
+  label?: string;
+  caption?: string;
+  paragraphs?: Array<string>;
+  quotes?: Array<string>;
+  command?: string;
+  figures?: boolean;
+}
+
 export interface PartTime {
   at: string;
   then?: string;
@@ -1240,10 +1230,8 @@ export interface RelatedFinding {
   exception?: string;
   remedy?: string;
   command?: string;
-  instruction?: string;
-  answer?: FindingAnswer;
   parts?: Array<AnswerPart>;
-  outlook?: string;
+  document?: Document;
   differential?: Differential;
   comparison?: Comparison;
   clientEvent?: number;
@@ -1258,7 +1246,7 @@ export interface Report {
   incidents: Array<Incident>;
   clusterIncidents?: Array<Incident>;
   markdown: string;
-  diagnosis?: TextRange;
+  document?: Document;
   story?: Array<StoryEvent>;
   missing: Array<Missing>;
   loading?: Array<Loading>;
@@ -1280,6 +1268,15 @@ export interface SafetyCheck {
   verdict: string;
   text: string;
   advice?: string;
+}
+
+export interface Section {
+  title?: string;
+  state?: string;
+  kind?: string;
+  headline?: string;
+  parts?: Array<Part>;
+  table?: Table;
 }
 
 export interface Share {
@@ -1379,6 +1376,7 @@ export interface SubjectDiagnosis {
   diskHistory?: Array<DiskSpan>;
   trafficHistory?: TrafficHistory;
   answer: Answer;
+  document: Document;
   diagnosis: Diagnosis;
   incidents: Array<Incident>;
   missing: Array<Missing>;
@@ -1419,6 +1417,11 @@ export interface Summary {
   polled?: GroupPoll;
 }
 
+export interface Table {
+  columns: Array<string>;
+  rows: Array<Array<string>>;
+}
+
 export interface Takeovers {
   instanceId: string;
   count: number;
@@ -1430,11 +1433,6 @@ export interface Tasks {
   active: Record<string, Array<number>>;
   standby: Record<string, Array<number>>;
   warmup: Record<string, Array<number>>;
-}
-
-export interface TextRange {
-  from: number;
-  to: number;
 }
 
 export interface Timeline {

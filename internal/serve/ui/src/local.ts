@@ -29,12 +29,12 @@ export async function signIn() {
 }
 
 const explain = (params: Params, body?: Blob) =>
-  post<api.Answer>(`explain${query({ ...params, target, utcOffset: utcOffset() })}`, localToken.peek(), body);
+  post<api.Document>(`explain${query({ ...params, target, utcOffset: utcOffset() })}`, localToken.peek(), body);
 
 export const explainWithPods = (group: string) => explain({ group });
 
 /** The demo serves the answer with its recorded pods. Any other server has none. */
-export async function explainWithRecordedPods(group: string): Promise<api.Answer | undefined> {
+export async function explainWithRecordedPods(group: string): Promise<api.Document | undefined> {
   const response = await fetch(`-/recorded-pods${query({ group, utcOffset: utcOffset() })}`);
   return response.ok ? response.json() : undefined;
 }

@@ -39,7 +39,7 @@ test("a span of the timeline leads to its incident, whose report can be copied",
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   await page.goto("");
   await link(page, "billing: stalled").click();
-  await says(page, "Diagnosis at the peak: billing is stuck at offset 1200");
+  await says(page, /billing was stalled.*Finding at the time.*billing is stuck at offset 1200/);
   await page.screenshot({ path: "../../../bin/gallery/ended-incident.png" });
   await page.getByRole("button", { name: "Copy report" }).click();
   await says(page, "Copied");
@@ -48,16 +48,10 @@ test("a span of the timeline leads to its incident, whose report can be copied",
   await accessible(page);
 });
 
-test("an ongoing incident does not ask for a repair that has been made", async ({ page }) => {
-  await page.route("**/v1/report?*", async (route) => {
-    const json = await (await route.fetch()).json();
-    Object.assign(json.incidents[0], { ongoing: true, end: null, outcome: null }).phases.at(-1).afterRepair = true;
-    await route.fulfill({ json });
-  });
+test("an incident that has ended does not ask for a repair", async ({ page }) => {
   await page.goto("");
   await link(page, "billing: stalled").click();
-  await says(page, "The cause has been removed");
-  await says(page, "Suggested at the time");
+  await says(page, "Step suggested at the time");
 });
 
 test("durations sort by their length", async ({ page }) => {

@@ -1,6 +1,6 @@
 // The application's side of a group: its pods, or a log. Only `kraftside ui` can read them.
 import { useEffect, useState } from "preact/hooks";
-import { Command } from "../answer";
+import { answerIn, Command } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
 import { explainWithLog, explainWithPods, explainWithRecordedPods, localToken } from "../local";
@@ -8,7 +8,7 @@ import { clock, shellWord, shown } from "../words";
 
 /** An answer that includes the application's side. It is not refreshed, so it says when it was given. */
 export interface Deeper {
-  answer: api.Answer;
+  document: api.Document;
   source: string;
   at: number;
 }
@@ -21,18 +21,18 @@ export function useDeeper(liveState?: string) {
 }
 
 /** In the demo, looks at the pods of a group whose problem the brokers cannot explain, as its narration does. */
-export function useRecordedPods(group: string | undefined, hasUnknownCause: boolean, status?: api.Status): api.Answer | undefined {
+export function useRecordedPods(group: string | undefined, hasUnknownCause: boolean, status?: api.Status): api.Document | undefined {
   const isWanted = group !== undefined && hasUnknownCause && status?.metadata.source === "recording";
   const { value, error } = useAnswer([group, isWanted], async () => (isWanted ? explainWithRecordedPods(group) : undefined));
-  return isWanted && !error && value?.kind ? value : undefined;
+  return isWanted && !error && answerIn(value)?.kind ? value : undefined;
 }
 
 export function Application({ group, deeper, onChange }: { group: string; deeper?: Deeper; onChange: (deeper?: Deeper) => void }) {
   const [status, setStatus] = useState("");
-  const load = async (source: string, answer: Promise<api.Answer>) => {
+  const load = async (source: string, answer: Promise<api.Document>) => {
     setStatus(`Reading ${source}…`);
     try {
-      onChange({ answer: await answer, source, at: Date.now() });
+      onChange({ document: await answer, source, at: Date.now() });
       setStatus("");
     } catch (error) {
       setStatus(`Could not read ${source}: ${error instanceof Error ? error.message : error}`);

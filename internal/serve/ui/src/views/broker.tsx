@@ -25,7 +25,7 @@ export function Broker({ status }: { status: Answer<api.Status> }) {
         <SubjectBadge {...diagnosed} />
         <span class="dim standing">{shown(facts.filter(Boolean).join(" · "))}</span>
       </Title>
-      {/* The diagnosis says why the list lacks an ID. It fails for all brokers on an earlier release. */}
+      {/* The diagnosis says why the list lacks an ID. */}
       <Answered answer={list.value && !broker ? { ...list, value: diagnosis && list.value, error: diagnosed.error } : list}>
         {() => (
           <>

@@ -1,4 +1,4 @@
-import { AnswerPanel, answerOf, StateBadge, stateLabel } from "../answer";
+import { AnswerPanel, StateBadge, stateLabel } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
 import { Answered, Badge, BrokerLink, Card, Title, type Tone } from "../parts";
@@ -61,15 +61,18 @@ function Answers({ status: { findings }, current }: Known) {
   if (!findings) return current ? <WithoutFindings /> : null;
   return (
     <>
-      {findings.map((f, n) => (
-        <AnswerPanel
-          key={JSON.stringify([f.subject, f.kind])}
-          label={`Answer ${n + 1}`}
-          answer={answerOf(f)}
-          affected={f.affectedGroups}
-          tone={current ? undefined : "plain"}
-        />
-      ))}
+      {findings.map(
+        (f, n) =>
+          f.document && (
+            <AnswerPanel
+              key={JSON.stringify([f.subject, f.kind])}
+              label={`Answer ${n + 1}`}
+              document={f.document}
+              affected={f.affectedGroups}
+              tone={current ? undefined : "plain"}
+            />
+          ),
+      )}
     </>
   );
 }
@@ -77,7 +80,7 @@ function Answers({ status: { findings }, current }: Known) {
 /** Says what could not be checked, and whether an incident has just ended. */
 function WithoutFindings() {
   const { value, error } = useAnswer([], () => diagnose({ kind: "cluster" }));
-  return value && !error ? <AnswerPanel answer={value.answer} /> : null;
+  return value && !error ? <AnswerPanel document={value.document} /> : null;
 }
 
 const Observed = (p: { tone: Tone; current: boolean; text: string }) =>

@@ -85,7 +85,7 @@ export const Findings = ({ findings }: { findings: api.Finding[] }) => (
         <h3>
           <Badge tone={severityTone(f.severity)}>{shown(f.severity)}</Badge> {shown(f.summary)}
         </h3>
-        <Lines of={[f.evidence, f.placeEvidence, f.remedy].flatMap((line) => line || [])} />
+        <Lines of={[f.evidence, f.placeEvidence, f.remedy, f.command].flatMap((line) => line || [])} />
         {f.differential?.candidates && (
           <dl aria-label="Candidate causes">
             {f.differential.candidates.map((c) => (

@@ -1,6 +1,6 @@
 // One group: the answer, the chart, the partitions, and then the evidence.
 import { href, param } from "../address";
-import { AnswerPanel, answerOf, type Figure, StateBadge } from "../answer";
+import { AnswerPanel, answerIn, type Figure, StateBadge } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
 import { Answered, Badge, Labels, Title, timeLag, unsubscribedLag, withoutMetadata } from "../parts";
@@ -17,23 +17,25 @@ export function Group({ status }: { status: Answer<api.Status> }) {
   const id = param("id") ?? "";
   const response = useAnswer([id], () => explain(id));
   const [deeper, setDeeper] = useDeeper(response.value?.answer?.state);
-  const [g, live] = [response.value?.group, response.value && answerIn(response.value)];
-  const lead = g?.diagnosis?.findings.find((f) => f.kind === live?.kind);
+  const [g, live] = [response.value?.group, response.value?.document];
+  const lead = g?.diagnosis?.findings.find((f) => f.kind === answerIn(live)?.kind);
   const recorded = useRecordedPods(id, lead?.differential?.cause === null, status.value);
-  const answer = deeper?.answer ?? recorded ?? live;
+  const document = deeper?.document ?? recorded ?? live;
+  const answer = answerIn(document);
   const cause = g?.diagnosis?.findings.find((f) => f.explainedBy)?.explainedBy;
   const silent = g?.diagnosis?.silentTopics?.reported;
   return (
     <>
       <Title text={named(id)}>
-        {answer && (g?.notCurrent && answer.kind ? <Badge>{shown(answer.state)} (last known)</Badge> : <StateBadge state={answer.state} />)}
+        {answer?.state &&
+          (g?.notCurrent && answer.kind ? <Badge>{shown(answer.state)} (last known)</Badge> : <StateBadge state={answer.state} />)}
         {g && <Standing {...g} />}
       </Title>
       <Answered answer={response}>
         {(e) => (
           <>
-            {answer && (
-              <AnswerPanel answer={answer} figures={g ? figuresOf(g, answer.kind) : []}>
+            {document && answer && (
+              <AnswerPanel document={document} figures={g ? figuresOf(g, answer.kind) : []}>
                 {(answer.kind || deeper) && <Application group={id} deeper={deeper} onChange={setDeeper} />}
                 {cause && <a href={subjectHref(cause)}>View the cause</a>}
                 {silent && <a href={href("topic", { name: silent })}>View the silent topic</a>}
@@ -52,14 +54,6 @@ export function Group({ status }: { status: Answer<api.Status> }) {
         )}
       </Answered>
     </>
-  );
-}
-
-/** Sidecars of earlier releases send no answer. */
-function answerIn(e: api.Explanation): api.Answer {
-  const problem = e.group?.diagnosis?.findings.find((f) => f.severity !== "info");
-  return (
-    e.answer ?? (problem ? answerOf(problem) : { state: e.health === "healthy" ? "ok" : (e.health ?? "unknown"), what: e.words.sentence })
   );
 }
 

@@ -1,6 +1,6 @@
 // One incident, to which its notifications link.
 import { param } from "../address";
-import { AnswerPanel, answerOf, type Figure } from "../answer";
+import { AnswerPanel, answerIn, type Figure } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
 import { Answered, Card, Fold, Lines, Title } from "../parts";
@@ -24,6 +24,7 @@ export function Incident({ status }: { status: Answer<api.Status> }) {
   const question = { ...subjectParams(about), incident: param("id"), at: new Date(Number(param("at"))).toJSON() ?? undefined };
   const answer = useAnswer([question], () => ask<api.Report>("report", question));
   const i = answer.value?.incidents[0] ?? answer.value?.clusterIncidents?.[0];
+  const reported = answerIn(answer.value?.document);
   const [deeper, setDeeper] = useDeeper(i?.ongoing ? i.severity : undefined);
   const now = useAnswer([group, i?.ongoing], async () => (i?.ongoing && group !== undefined ? (await explain(group)).group : null)).value;
   const lead = now?.diagnosis?.findings.find((f) => f.kind === i?.finding.kind);
@@ -35,19 +36,19 @@ export function Incident({ status }: { status: Answer<api.Status> }) {
         {i && <span class="dim">{period(i)}</span>}
       </Title>
       <Answered answer={answer}>
-        {({ since, until, story }) =>
-          i && (
+        {({ since, until, story = [] }) =>
+          i &&
+          reported && (
             <>
               <AnswerPanel
-                answer={deeper?.answer ?? recorded ?? pastAnswer(i)}
+                document={deeper?.document ?? recorded ?? { sections: [reported] }}
                 figures={figuresOf(i)}
-                next={i.ongoing && (deeper || !isRepaired(i)) ? "Next" : "Suggested at the time"}
                 tone={i.ongoing ? undefined : "plain"}
               >
                 {i.ongoing && group !== undefined && <Application group={group} deeper={deeper} onChange={setDeeper} />}
                 <a href={subjectHref(about)}>View the {subject?.kind ?? "group"} now</a>
               </AnswerPanel>
-              <Story events={story ?? milestonesOf(i)} />
+              <Story events={story} />
               <Timeline
                 group={group}
                 around={{ from: Date.parse(since), to: Date.parse(until) }}
@@ -71,34 +72,6 @@ export function Incident({ status }: { status: Answer<api.Status> }) {
   );
 }
 
-/** Whether the cause of the peak has since been removed. */
-function isRepaired(i: api.Incident) {
-  const last = i.phases.at(-1);
-  return !i.afterRepair && last?.afterRepair && last.cause === i.cause;
-}
-
-/** The step for an incident that has ended or been repaired may no longer be safe, so the answer has no command. */
-function pastAnswer(i: api.Incident): api.Answer {
-  const a = answerOf(i.finding);
-  const also = i.reconstructed ? ["This incident was reconstructed from Kafka's logs, without consumer lag."] : undefined;
-  if (i.ongoing && isRepaired(i))
-    return { ...a, also: [`The cause has been removed, but the ${i.subject?.kind ?? "group"} has not recovered.`], command: undefined };
-  if (i.ongoing) return { ...a, also };
-  const end =
-    i.outcome === "recovered" && i.end
-      ? `recovered ${i.endIsBound ? "by" : "at"} ${dated(i.end)}`
-      : `had an incident that ${i.end && i.outcome !== "unknown" ? "" : "was "}${period(i)}`;
-  const name = i.subject?.kind === "cluster" ? "The cluster" : subjectName(i).replace(/^./, (c) => (i.subject ? c.toUpperCase() : c));
-  // The effects are in the present tense.
-  return {
-    ...a,
-    what: `${name} ${end}.`,
-    effects: undefined,
-    also: [`Diagnosis at the peak: ${a.what}`, ...(also ?? [])],
-    command: undefined,
-  };
-}
-
 function figuresOf(i: api.Incident): Figure[] {
   const { lostMessages, repeatedMessages, waitingMessages, timeLagMs, groups } = i.impact;
   const all = [
@@ -111,12 +84,6 @@ function figuresOf(i: api.Incident): Figure[] {
   ];
   return all.filter((f) => f.value).slice(0, 3);
 }
-
-/** Sidecars of earlier releases send no story. */
-const milestonesOf = (i: api.Incident): api.StoryEvent[] => [
-  { at: i.start, kind: "incident", text: `The incident ${i.startIsBound ? "had begun" : "began"}` },
-  ...(i.end ? [{ at: i.end, kind: "incident", text: `Outcome: ${i.outcome}` }] : []),
-];
 
 const Story = ({ events }: { events: api.StoryEvent[] }) => (
   <Card title="What happened">

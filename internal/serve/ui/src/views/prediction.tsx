@@ -33,10 +33,7 @@ export function Prediction({ plan }: { plan: api.Change[] }) {
               Check again
             </button>
           </SafetyPanel>
-          {!w.deletedTopics && plan.some((change) => change.kind === "deleteTopic") && (
-            <p class="notice warn">The plan may destroy unconsumed messages. This instance is too old to count them.</p>
-          )}
-          {w.safety ? <Affected {...w} /> : <HarmWithoutVerdict {...w} />}
+          <Affected {...w} />
           <Groups {...w} />
         </>
       )}
@@ -74,40 +71,6 @@ function Affected(w: api.Whatif) {
     </>
   );
 }
-
-/** Shows what a sidecar of an earlier release predicts. */
-const HarmWithoutVerdict = (w: api.Whatif) => (
-  <>
-    <DeletedTopics {...w} />
-    {w.outages.map((o, i) => (
-      <Outage key={i} {...o} />
-    ))}
-    {w.durabilityLosses?.map((loss, i) => (
-      <div key={i} class="notice warn">
-        <Lines of={[loss.summary, places(loss.partitions)]} />
-      </div>
-    ))}
-    {w.assumedVoters && (
-      <p class="notice warn">
-        The quorum's majority depends on dedicated controllers ({w.assumedVoters.join(", ")}), and the metadata log does not show whether
-        they are running. First check them with <code>kafka-metadata-quorum.sh</code>.
-      </p>
-    )}
-  </>
-);
-
-/** `kraftside ui` may be relaying an older sidecar, which sends no summary. */
-const withoutSummary = (o: api.Outage) =>
-  `${spaced(o.kind)}: ${count(o.partitions.count, "partition")} ${o.until ? `until ${o.until}` : "permanently"}`;
-
-const Outage = (o: api.Outage) => (
-  <div class="notice bad">
-    <p>
-      <strong>{shown(o.summary ?? withoutSummary(o))}</strong>
-    </p>
-    <Lines of={[places(o.partitions), o.advice]} />
-  </div>
-);
 
 function DeletedTopic({ of: { topic, groups, truncated, problem }, isPartial }: { of: api.DeletedTopic; isPartial: boolean }) {
   const destroys = groups.some((g) => g.messages);

@@ -1,7 +1,7 @@
 // Whether anything is wrong: the first part of the start page.
 import type { ComponentChildren } from "preact";
 import { href } from "../address";
-import { answerOf, Reasons, StateBadge } from "../answer";
+import { answerIn, Reasons, StateBadge } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
 import { Badge, GroupLink, Labels, lacks, severityTone, TimeLag, unsubscribedLag } from "../parts";
@@ -110,7 +110,7 @@ function Calm({ status, failed }: { status: api.Status; failed: boolean }) {
 }
 
 function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; status: api.Status; failed: boolean }) {
-  const answer = answerOf(f);
+  const answer = answerIn(f.document);
   // The finding names only groups with members, but it can also explain why a group has none.
   const explained = status.attention?.groups.filter((g) => explains(f, g)).map((g) => g.group) ?? [];
   const groups = [...new Set([...explained.sort(), ...(f.affectedGroups?.groups ?? [])])];
@@ -122,8 +122,8 @@ function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; 
         </div>
       </div>
       <div class="stack">
-        <p class="sentence">{shown(answer.what)}</p>
-        <Reasons answer={answer} affected={{ groups, more: f.affectedGroups?.more }} />
+        <p class="sentence">{shown(answer?.headline ?? `${f.summary}.`)}</p>
+        <Reasons parts={answer?.parts} affected={{ groups, more: f.affectedGroups?.more }} />
       </div>
     </li>
   );
@@ -137,12 +137,15 @@ interface GroupProblem {
   alike: api.GroupFinding[];
 }
 
+/** The parts of an answer for which the list has room. */
+const briefParts = ["Where", "Why", "Log", "Next", "Pods"];
+
 function Problem({ finding: f, status, summary, alike }: GroupProblem) {
   const { value } = useAnswer([f.group], () => explain(f.group));
   const unsubscribed = unsubscribedLag(f);
   const recorded = useRecordedPods(f.group, f.differential?.cause === null, status);
-  const live = value?.answer?.kind ? value.answer : { ...answerOf(f), why: undefined, next: undefined };
-  const { what, where, why, quote, next, command, pods, state } = recorded ?? live;
+  const answer = answerIn(recorded ?? (value?.answer?.kind ? value.document : undefined));
+  const parts = answer?.parts?.filter((p) => briefParts.includes(p.label ?? ""));
   const victims = alike.some((other) => sharesCause(f, other)) ? [f, ...alike].map((one) => one.group) : [];
   return (
     <li>
@@ -162,8 +165,8 @@ function Problem({ finding: f, status, summary, alike }: GroupProblem) {
         )}
       </div>
       <div class="stack">
-        <p class="sentence">{shown(what)}</p>
-        <Reasons answer={{ state, what, where, why, quote, next, command, pods }} affected={{ groups: victims }} />
+        <p class="sentence">{shown(answer?.headline ?? `${f.summary}.`)}</p>
+        <Reasons parts={parts} affected={{ groups: victims }} />
         {alike.length > 0 && !victims.length && (
           <Named groups={alike} label="Same diagnosis:">
             {alike.length > namedAtMost && <span class="dim">and more</span>}
@@ -176,7 +179,6 @@ function Problem({ finding: f, status, summary, alike }: GroupProblem) {
 
 const namedAtMost = 8;
 
-/** Sidecars of earlier releases do not report the severities. */
 const Severities = ({ critical = 0, warning = 0 }: api.Attention) => (
   <>
     {critical > 0 && <Badge tone="bad">{number(critical)} critical</Badge>}

@@ -17,7 +17,7 @@ export const Verdict = ({ of }: { of: string }) => <Badge tone={toneOf(of)}>{sho
 
 const unknown = (reason: string): api.Safety => ({ verdict: "unknown", reason, checks: [] });
 
-export const safetyOf = (w: api.Whatif) => w.safety ?? unknown("This instance is too old to give a verdict.");
+export const safetyOf = (w: api.Whatif) => w.safety ?? unknown("The response has no verdict.");
 
 const restartPlan = (broker: number) => JSON.stringify([{ kind: "restartBroker", broker }]);
 

@@ -1,5 +1,5 @@
 // The parts that the pages of a broker and a topic share.
-import { AnswerPanel, answerOf, type Figure } from "../answer";
+import { AnswerPanel, type Figure } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
 import { Fold } from "../parts";
@@ -11,40 +11,35 @@ import { IncidentTable, incidentHref } from "./incidents";
 export interface Diagnosed {
   diagnosis?: api.SubjectDiagnosis;
   error?: Error;
-  answer?: api.Answer;
   affected?: api.AffectedGroups;
   explainedBy?: api.FindingID;
   /** Whether the answer is current, and not only the last known one. */
   current: boolean;
 }
 
-/** The status adds the affected groups that only other sidecars know. For an earlier release, it has the only answer. */
+/** The status adds the affected groups that only other sidecars know. */
 export function useDiagnosis(subject: api.Subject, status?: api.Status): Diagnosed {
   const { value: diagnosis, error } = useAnswer([subject], () => diagnose(subject, "true"));
   const reported = status?.findings?.filter((f) => isSameSubject(f.subject, subject)) ?? [];
-  if (!diagnosis) {
-    const f = error && reported[0];
-    return { error, answer: f && answerOf(f), affected: f?.affectedGroups, current: !status?.notCurrent };
-  }
+  if (!diagnosis) return { error, current: false };
   const { answer } = diagnosis;
   const lead = diagnosis.diagnosis.findings.find((f) => f.kind === answer.kind);
   return {
     diagnosis,
     error,
-    answer: lead?.affectedGroups ? { ...answer, effects: lead.answer?.effects } : answer, // without its sentence about the groups
     affected: reported.find((f) => f.kind === answer.kind)?.affectedGroups ?? lead?.affectedGroups,
     explainedBy: lead?.explainedBy,
     current: !error && !diagnosis.notCurrent,
   };
 }
 
-export const SubjectBadge = ({ answer, current }: Diagnosed) =>
-  answer ? <FindingBadge severity={answer.state} current={current || answer.state === "unknown"} /> : null;
+export const SubjectBadge = ({ diagnosis: d, current }: Diagnosed) =>
+  d ? <FindingBadge severity={d.answer.state} current={current || d.answer.state === "unknown"} /> : null;
 
-export function SubjectAnswer({ answer, affected, explainedBy, diagnosis, current, figures }: Diagnosed & { figures: Figure[] }) {
+export function SubjectAnswer({ affected, explainedBy, diagnosis, current, figures }: Diagnosed & { figures: Figure[] }) {
   const incident = diagnosis?.incidents.find((i) => i.ongoing);
-  return answer ? (
-    <AnswerPanel answer={answer} affected={affected} figures={figures} tone={current ? undefined : "plain"}>
+  return diagnosis ? (
+    <AnswerPanel document={diagnosis.document} affected={affected} figures={figures} tone={current ? undefined : "plain"}>
       {(explainedBy || incident) && (
         <>
           {explainedBy && <a href={subjectHref(explainedBy)}>View the cause: {subjectName(explainedBy)}</a>}

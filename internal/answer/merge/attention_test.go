@@ -27,9 +27,9 @@ func TestAttentionIsRankedByImpact(t *testing.T) {
 		one("a", "warning", "behind", 10, 0, 1),
 	}
 	own := &api.Attention{Count: 3, Critical: 2, Warning: 1, Groups: []api.GroupFinding{want[1], want[3], want[6]}}
-	earlierRelease := &api.Attention{Count: 4, Groups: []api.GroupFinding{want[4], want[2], want[0], want[5]}}
+	peer := &api.Attention{Count: 4, Critical: 3, Warning: 1, Groups: []api.GroupFinding{want[4], want[2], want[0], want[5]}}
 	s := &api.Status{Attention: own}
-	AddPeer(s, &api.Status{Attention: earlierRelease})
+	AddPeer(s, &api.Status{Attention: peer})
 	require.Equal(t, &api.Attention{Count: 7, Critical: 5, Warning: 2, Groups: want}, s.Attention)
 }
 
@@ -37,11 +37,11 @@ func TestAttentionListsCriticalGroups(t *testing.T) {
 	for _, c := range []struct{ critical, warning, listed int }{{3, 20, 10}, {30, 20, 30}, {60, 5, 50}} {
 		s := new(api.Status)
 		for i := range c.critical + c.warning {
-			f := api.GroupFinding{Group: fmt.Sprint(i), Finding: api.Finding{Severity: "critical"}}
+			a := &api.Attention{Count: 1, Critical: 1, Groups: []api.GroupFinding{{Group: fmt.Sprint(i), Finding: api.Finding{Severity: "critical"}}}}
 			if i < c.warning {
-				f.Severity = "warning"
+				a.Critical, a.Warning, a.Groups[0].Severity = 0, 1, "warning"
 			}
-			AddPeer(s, &api.Status{Attention: &api.Attention{Count: 1, Groups: []api.GroupFinding{f}}})
+			AddPeer(s, &api.Status{Attention: a})
 		}
 		require.Len(t, s.Attention.Groups, c.listed)
 		critical, warning := Unlisted(s.Attention, c.listed)

@@ -43,7 +43,7 @@ func TestStatusIsCalmOnlyIfComplete(t *testing.T) {
 func TestStatusLeadsWithWhatIsBroken(t *testing.T) {
 	s := healthyStatus()
 	s.Warnings = []api.Reason{{What: "the disk is full"}}
-	s.Health.BrokersDown = []api.BrokerDown{{Broker: 3}}
+	s.Findings = []api.Finding{{Severity: "warning", Summary: "Broker 3 is down"}}
 	s.Attention = &api.Attention{Count: 1, Groups: []api.GroupFinding{
 		{Group: "mailer", Finding: api.Finding{Severity: "critical", Summary: "mailer is stalled"}},
 	}}

@@ -85,11 +85,6 @@ func TestAllBrokersDownIsOneCriticalFinding(t *testing.T) {
 	require.Regexp(t, `^SUBJECT .*\nthe cluster +critical .* brokers down\n$`, run("incidents"))
 	require.Contains(t, run("report --cluster"), "This critical incident began")
 	require.Equal(t, "critical", status.Overview("prod").Health)
-
-	status.Findings = nil // as from release 0.5.0
-	earlier := answer.NewStatus(status.Status, false).Findings
-	require.Len(t, earlier, 1)
-	require.Equal(t, "critical", earlier[0].Severity)
 }
 
 func TestReportOnTheClusterIncludesItsBrokers(t *testing.T) {

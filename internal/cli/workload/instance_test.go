@@ -27,7 +27,7 @@ func (w *Workload) diagnoseWithPods(g *api.Group) {
 
 // reconsider copies the rules' conclusion into a finding.
 func (w *Workload) reconsider(g *api.Group, f *api.Finding) {
-	c := group.Reconsider(&group.Earlier{
+	c := group.DiagnoseWithPods(&group.Earlier{
 		Problem: *w.problemOf(g, f), Place: rootcause.Place(f.Place), Candidates: candidatesOf(f.Differential), IsIgnored: g.Ignored,
 		ClientEvent: f.ClientEvent,
 	}, w.facts)

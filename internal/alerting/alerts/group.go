@@ -13,7 +13,6 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
@@ -41,7 +40,7 @@ const (
 // groupAlerts returns the alerts for a group that this instance owns: at most one per incident or other problem, or else one for its
 // pauses.
 func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (all []notify.Alert) {
-	hasProblem := slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return diagnose.Kind(s.Kind).Overlaps() == engine.Cluster })
+	hasProblem := slices.ContainsFunc(d.Symptoms, func(s incident.Symptom) bool { return diagnose.Kind(s.Kind).IsOutageEffect() })
 	for i := range d.Symptoms { // most severe first
 		s := &d.Symptoms[i]
 		open, problem := s.Incident, s.Problem
@@ -298,7 +297,7 @@ func (o *Observation) isConfirmed(i *api.Incident, isOwn bool) bool {
 }
 
 func hasClusterProblem(d *api.Diagnosis) bool {
-	return slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return diagnose.Kind(f.Kind).Overlaps() == engine.Cluster })
+	return slices.ContainsFunc(d.Findings, func(f api.Finding) bool { return diagnose.Kind(f.Kind).IsOutageEffect() })
 }
 
 // ownerSends reports whether the group's owner has the same alert as a in its Active list, given its diagnosis d.

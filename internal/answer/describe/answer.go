@@ -7,7 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/engine"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -177,7 +177,7 @@ func causeOf(f *api.Finding) string {
 // progress is in no episode yet.
 func needsEpisode(f *api.Finding, e *api.Episode) bool {
 	kind := diagnose.Kind(f.Kind)
-	isAboutIt := kind.Overlaps() == engine.PastRebalances || kind.Overlaps() == engine.OpenRebalance && e.CompletedAt == nil
+	isAboutIt := kind == group.RebalanceStorm || kind == group.RebalanceWaiting && e.CompletedAt == nil
 	return isAboutIt && causeOf(f) == ""
 }
 

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/engine"
+	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/web/api"
@@ -108,8 +108,8 @@ func (h *headline) outweighs(f *api.Finding, g *api.Group) bool {
 	}
 	kind := diagnose.Kind(f.Kind)
 	hidesImpact := f.Background && h.Cost != nil && h.Cost.LongestMs > 0
-	hidesRejoin := f.Severity == string(diagnose.Info) && awaitsRejoin(g) && kind.Overlaps() != engine.OpenRebalance
-	isDescribed := kind.Overlaps() == engine.PastRebalances && len(h.Steps) != 1 // the episode also names the rebalances' cause
+	hidesRejoin := f.Severity == string(diagnose.Info) && awaitsRejoin(g) && kind != group.RebalanceWaiting
+	isDescribed := kind == group.RebalanceStorm && len(h.Steps) != 1 // the episode also names the rebalances' cause
 	return isDescribed || hidesImpact || hidesRejoin
 }
 

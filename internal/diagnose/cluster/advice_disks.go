@@ -37,14 +37,14 @@ func (d *diagnosis) adviseOnRetention(topic string) string {
 	}
 	retention := d.Configs.Retention(topic, d.broker())
 	return engine.Offer(engine.Step{Text: "You can also shorten its retention. No group is more than a minute behind in it."},
-		engine.Precondition{isKnown, checkSettings},
-		engine.Precondition{!retention.Tiered, "Its uploads to tiered storage are disabled (remote.log.copy.disable). Do not lower retention.ms, " +
-			"which deletes the uploaded messages first."},
-		engine.Precondition{!retention.Compact, "It is compacted, so do not shorten its retention, which loses keys."},
-		engine.Precondition{strings.Contains(policy, "delete"), "Its cleanup.policy keeps all messages."},
-		engine.Precondition{!engine.MayHoldState(topic), "Its name suggests that it holds a framework's state, so do not shorten its retention."},
-		engine.Precondition{retention.Ms >= 0 || retention.Bytes >= 0,
-			"It has no known retention limit, so ask its owners whether the old ones are needed."},
+		engine.OnlyIf(isKnown, checkSettings),
+		engine.OnlyIf(!retention.Tiered, "Its uploads to tiered storage are disabled (remote.log.copy.disable). Do not lower retention.ms, "+
+			"which deletes the uploaded messages first."),
+		engine.OnlyIf(!retention.Compact, "It is compacted, so do not shorten its retention, which loses keys."),
+		engine.OnlyIf(strings.Contains(policy, "delete"), "Its cleanup.policy keeps all messages."),
+		engine.OnlyIf(!engine.MayHoldState(topic), "Its name suggests that it holds a framework's state, so do not shorten its retention."),
+		engine.OnlyIf(retention.Ms >= 0 || retention.Bytes >= 0,
+			"It has no known retention limit, so ask its owners whether the old ones are needed."),
 		d.isConsumed(topic)).Text
 }
 
@@ -52,16 +52,16 @@ func (d *diagnosis) adviseOnRetention(topic string) string {
 func (d *diagnosis) isConsumed(topic string) engine.Precondition {
 	const checkFirst = "Before you change its retention, check the lag of all its groups, which would lose what they have not consumed."
 	if d.Tracker == nil || d.SkipsCauses {
-		return engine.Precondition{Otherwise: checkFirst}
+		return engine.OnlyIf(false, checkFirst)
 	}
 	readers := d.readersOf(topic)
 	switch {
 	case len(readers.behind) > 0:
-		return engine.Precondition{Otherwise: describeRetentionLoss(readers)}
+		return engine.OnlyIf(false, describeRetentionLoss(readers))
 	case !readers.isComplete:
-		return engine.Precondition{Otherwise: checkFirst + " kraftside does not see all of them here."}
+		return engine.OnlyIf(false, checkFirst+" kraftside does not see all of them here.")
 	}
-	return engine.Precondition{readers.count > 0, "No group consumes it, so find out who reads it before you change its retention."}
+	return engine.OnlyIf(readers.count > 0, "No group consumes it, so find out who reads it before you change its retention.")
 }
 
 // describeRetentionLoss says which groups would lose messages if a topic's retention were shortened. At least one must be behind.
@@ -102,10 +102,10 @@ func (d *diagnosis) adviseOnReplacingDisk() string {
 	hadUncleanElection := d.ChangesBetween(d.Now-24*hour, d.Now, delta.LeaderUnclean, delta.LeaderEmptied) != nil
 	isVoter := slices.ContainsFunc(d.cluster.Quorum.Voters, func(v health.Voter) bool { return v.ID == id })
 	return engine.Offer(engine.Step{Text: "If that fails, replace the disk. Its partitions have in-sync replicas elsewhere."},
-		engine.Precondition{!d.NoMetadata && !d.OutdatedMetadata, checkFirst},
-		engine.Precondition{onlyCopies == 0, "Keep the disk's data, which may be the only complete copy of " + humanize.Count(onlyCopies, "partition") + "."},
-		engine.Precondition{!hadUncleanElection, "Keep the disk's data, which may have the records that an unclean leader election has dropped."},
-		engine.Precondition{!isVoter, "Keep the disk's data until kafka-metadata-quorum.sh shows that the other controllers are caught up."}).Text
+		engine.OnlyIf(!d.NoMetadata && !d.OutdatedMetadata, checkFirst),
+		engine.OnlyIf(onlyCopies == 0, "Keep the disk's data, which may be the only complete copy of "+humanize.Count(onlyCopies, "partition")+"."),
+		engine.OnlyIf(!hadUncleanElection, "Keep the disk's data, which may have the records that an unclean leader election has dropped."),
+		engine.OnlyIf(!isVoter, "Keep the disk's data until kafka-metadata-quorum.sh shows that the other controllers are caught up.")).Text
 }
 
 // countOnlyCopies returns the number of a broker's partitions that are offline, or have no other replica in sync.

@@ -83,7 +83,7 @@ func findStops(entries iter.Seq[*history.Entry], down []kafka.NodeID) map[kafka.
 		}
 		_, polledBy, isPolled := e.Polled()
 		for i := range slices.Backward(e.Changes) {
-			c := engine.Change{&e.Changes[i], e.Time, e.Offset}
+			c := engine.Change{Change: &e.Changes[i], At: e.Time, Offset: e.Offset}
 			if !c.OfBroker() || !slices.Contains(left, c.Broker) {
 				continue
 			}

@@ -16,38 +16,41 @@ const brokerIsDown = rootcause.BrokerDown
 var brokerHypotheses = []infer.Hypothesis{{
 	// The broker's last record is a registration. A broker registers when it starts, and stays fenced until it has caught up with
 	// the metadata log and has recovered its logs (BrokerLifecycleManager).
-	Name: "brokerStarting", Title: "a slow or failed start", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Occasional,
-	Only: isSingleOutage, Requires: []*infer.Question{hasRegisteredAgain}, Proof: hasRegisteredAgain, Check: "Read the end of the broker's log.",
+	Name: "brokerStarting", Title: "a slow or failed start", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Occasional,
+	Only: isSingleOutage, Requires: questions{hasRegisteredAgain}, Proof: hasRegisteredAgain, Check: "Read the end of the broker's log.",
 	Fix: "Read the end of the broker's log. Let a log recovery finish, and start it again if it has exited.",
 }, {
 	// The outage began with a request for a controlled shutdown, which a broker sends on SIGTERM.
-	Name: "brokerShutdown", Title: "a shutdown", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Common,
-	Only: isSingleOutage, Requires: []*infer.Question{wasShutDown}, Proof: wasShutDown, Check: "Check whether the broker is running, and start it if it is not.",
+	Name: "brokerShutdown", Title: "a shutdown", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Common,
+	Only: isSingleOutage, Requires: questions{wasShutDown}, Proof: wasShutDown,
+	Check: "Check whether the broker is running, and start it if it is not.",
 }, {
 	// The broker is fenced, but has kept answering requests. Its heartbeats do not reach the active controller.
-	Name: "brokerCutOff", Title: "a lost connection to the controllers", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster,
+	Name: "brokerCutOff", Title: "a lost connection to the controllers", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster,
 	Only: respondsWhileFenced, Event: respondsWhileFenced, Check: checkControllerConnection, Fix: checkControllerConnection,
 }, {
 	// A listener that used to respond still accepts connections, which the kernel does, but no longer answers them.
-	Name: "brokerFrozen", Title: "a frozen process", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster,
+	Name: "brokerFrozen", Title: "a frozen process", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster,
 	Only: acceptsSilently, Event: acceptsSilently, Check: "Check its garbage collection, swapping and disk latency.",
 	Fix: "Check its garbage collection, swapping and disk latency. If it stays frozen, kill it and start it again.",
 }, {
 	// The host of a listener that used to respond refuses connections, or has left DNS, and no new process has registered.
-	Name: "brokerExited", Title: "a process that has exited", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster,
+	Name: "brokerExited", Title: "a process that has exited", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster,
 	Only: refusesConnections, Event: refusesConnections, Check: "Check whether the broker is running, and start it if it is not.",
 }, {
 	// The broker was fenced while it led partitions, without a controlled shutdown. The controller does that once
 	// broker.session.timeout.ms has passed without a heartbeat.
-	Name: "brokerFailed", Title: "a crash, freeze or network fault", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Common,
-	Only: isSingleOutage, Requires: []*infer.Question{hasFailed}, Event: hasFailed, Check: "Check whether the broker is running, and start it if it is not.",
+	Name: "brokerFailed", Title: "a crash, freeze or network fault", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster,
+	Frequency: infer.Common,
+	Only:      isSingleOutage, Requires: questions{hasFailed}, Event: hasFailed, Check: "Check whether the broker is running, and start it if it is not.",
 	Fix: "Start it if it has exited, and read its log. If it is running, check its connection to the controllers.",
 }}
 
 const checkControllerConnection = "Check its network path, DNS and TLS to the controller listeners. It rejoins by itself once they work."
 
 // isSingleOutage is false for a broker that keeps failing, whose state at this moment is no cause.
-var isSingleOutage = infer.NewQuestion(infer.CurrentState, func(q *inquiry) infer.Fact { return infer.ObservedIf(q.Finding.Kind != brokerFlapping, "") })
+var isSingleOutage = infer.NewQuestion(infer.CurrentState,
+	func(q *inquiry) infer.Fact { return infer.ObservedIf(q.Finding.Kind != brokerFlapping, "") })
 
 // settleTime is how long a broker's contact must have lasted. A broker responds a moment before the metadata shows it as running.
 // It is clearly less than two rounds of checks, so that their jitter does not matter.
@@ -113,7 +116,8 @@ var refusesConnections = infer.NewQuestion(infer.CurrentState, func(q *inquiry) 
 		return infer.Recorded("its process has exited, or is still starting", describeContact(c)).
 			FixedBy("Read the end of the broker's log, and start it unless it is starting already.")
 	}
-	return infer.Recorded("its process has exited", describeContact(c)).FixedBy(engine.JoinSentences("Read the end of the broker's log.", q.Finding.Text.Remedy))
+	return infer.Recorded("its process has exited", describeContact(c)).
+		FixedBy(engine.JoinSentences("Read the end of the broker's log.", q.Finding.Text.Remedy))
 })
 
 func (s *Stop) wasControlled() bool {

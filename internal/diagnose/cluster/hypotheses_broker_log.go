@@ -15,19 +15,19 @@ import (
 // brokerLogHypotheses are listed only with their evidence, because a missing line proves nothing.
 var brokerLogHypotheses = []infer.Hypothesis{{
 	// After an unclean shutdown, a broker stays fenced until it has rebuilt the indexes of every unflushed segment (LogManager.loadLogs).
-	Name: "logRecovery", Title: "log recovery", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster,
+	Name: "logRecovery", Title: "log recovery", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster,
 	Only: recoversLogs, Event: recoversLogs, Check: readBrokerLog, Fix: "Let it finish. Do not restart it, because recovery would start over.",
 }, {
 	// The broker has logged an OutOfMemoryError, or its host's kernel killed a process when it died.
-	Name: "outOfMemory", Title: "a lack of memory", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster,
+	Name: "outOfMemory", Title: "a lack of memory", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster,
 	Only: ranOutOfMemory, Event: ranOutOfMemory, Check: readBrokerLog,
 }, {
 	// The broker has logged that it exits before it had finished starting.
-	Name: "startupFailed", Title: "a failed start", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster,
+	Name: "startupFailed", Title: "a failed start", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster,
 	Only: failedToStart, Event: failedToStart, Check: readBrokerLog,
 }, {
 	// The broker has logged that it exits, or that it is out of file descriptors.
-	Name: "fatalError", Title: "a fatal error", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster,
+	Name: "fatalError", Title: "a fatal error", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster,
 	Only: hadFatalError, Event: hadFatalError, Check: readBrokerLog,
 }}
 
@@ -104,7 +104,8 @@ var recoversLogs = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) infer.Fac
 	}
 	progress := "It began " + engine.Ago(r.Since) + "."
 	if r.Total > 0 {
-		progress = fmt.Sprintf("It began %s, and had loaded %d of %s %s.", engine.Ago(r.Since), r.Done, humanize.Count(r.Total, "log"), engine.Ago(r.At))
+		progress = fmt.Sprintf("It began %s, and had loaded %d of %s %s.", engine.Ago(r.Since), r.Done, humanize.Count(r.Total, "log"),
+			engine.Ago(r.At))
 	}
 	return infer.Recorded("it is recovering its logs after an unclean shutdown", progress)
 })
@@ -157,7 +158,7 @@ func (q *inquiry) killsAtFailures() (killed, all int) {
 		}
 	}
 	for _, at := range failures {
-		if slices.ContainsFunc(q.oomKills(), engine.Period{at - killToFencing, at}.Has) {
+		if slices.ContainsFunc(q.oomKills(), engine.Period{From: at - killToFencing, Until: at}.Has) {
 			killed++
 		}
 	}
@@ -209,7 +210,8 @@ var ranOutOfMemory = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) infer.F
 	if q.RunsOnStrimzi() {
 		fix += " " + wording.StrimziAppliesLate
 	}
-	return infer.Recorded("it was killed for lack of memory", evidence).Noting("kraftside explain --broker ID --pods, or the kernel's log, confirms that.").
+	return infer.Recorded("it was killed for lack of memory", evidence).
+		Noting("kraftside explain --broker ID --pods, or the kernel's log, confirms that.").
 		FixedBy(fix)
 })
 

@@ -13,13 +13,13 @@ import (
 var diskHypotheses = []infer.Hypothesis{{
 	// A write that fails takes its directory offline, and the broker halts (LogDirFailureChannel). A restart on the full disk fails
 	// too, often without mentioning space.
-	Name: "diskFull", Title: "a full disk", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Common,
-	Only: hasReadDisks, Requires: []*infer.Question{ranOutOfDisk}, Scope: wasNearlyFull, Event: ranOutOfDisk,
+	Name: "diskFull", Title: "a full disk", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Common,
+	Only: hasReadDisks, Requires: questions{ranOutOfDisk}, Scope: wasNearlyFull, Event: ranOutOfDisk,
 	Check: "Run df and df -i on its log directories.",
 }, {
 	// The sidecar's own reads of the directory fail or hang, or the kernel has made the file system read-only.
-	Name: "diskFailed", Title: "a failed disk", Symptoms: []rootcause.Symptom{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Rare,
-	Only: hasReadDisks, Requires: []*infer.Question{lostDisk}, Event: lostDisk, Check: "Check its volumes, and the kernel's log.",
+	Name: "diskFailed", Title: "a failed disk", Symptoms: symptoms{brokerIsDown}, Place: rootcause.InCluster, Frequency: infer.Rare,
+	Only: hasReadDisks, Requires: questions{lostDisk}, Event: lostDisk, Check: "Check its volumes, and the kernel's log.",
 }}
 
 var hasReadDisks = infer.NewQuestion(infer.CurrentState, func(q *inquiry) infer.Fact {
@@ -62,7 +62,8 @@ var ranOutOfDisk = infer.NewQuestion(infer.CurrentState, func(q *inquiry) infer.
 		return infer.Recorded("its disk was full", humanize.Size(disk.Available)+" is free again.").FixedBy("Start it if it has exited.")
 	}
 	if logged := q.loggedDiskFailure(readings.NoSpace); logged != "" {
-		return infer.Recorded("its disk was full", logged).FixedBy("Make sure that its volumes have free space and inodes, and then start it. " + keepSegments)
+		return infer.Recorded("its disk was full", logged).
+			FixedBy("Make sure that its volumes have free space and inodes, and then start it. " + keepSegments)
 	}
 	hasRoom := func(disk readings.Disk) bool { return disk.Total > 0 && !disk.IsFull() }
 	if disks != nil && disks.At > stoppedAt && engine.Every(disks.Dirs, hasRoom) {

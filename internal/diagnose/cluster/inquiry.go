@@ -5,9 +5,15 @@ import (
 
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/infer"
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
+)
+
+type (
+	symptoms  = []rootcause.Symptom
+	questions = []*infer.Question
 )
 
 // catalog holds the hypotheses about brokers. Its order breaks ties.

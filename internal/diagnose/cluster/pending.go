@@ -75,7 +75,8 @@ func (d *diagnosis) pendingWithoutQuorum(s *sight) int64 {
 	return logHeadStart + electionPending
 }
 
-// pendingWithoutBrokers returns the pending time for the loss of all brokers. It is 0 if the only broker may be restarting, or if kraftside's own network may have failed.
+// pendingWithoutBrokers returns the pending time for the loss of all brokers. It is 0 if the only broker may be restarting, or if
+// kraftside's own network may have failed.
 func (d *diagnosis) pendingWithoutBrokers(failing []kafka.NodeID) int64 {
 	mayBeOwnFault := func(id kafka.NodeID) bool {
 		state := d.cluster.contactWith(id).State

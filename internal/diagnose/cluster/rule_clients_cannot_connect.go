@@ -77,7 +77,8 @@ func (d *diagnosis) checkClientsCannotConnect() {
 	if len(f.Brokers) > 1 {
 		text.Detail = "The same holds for " + engine.SomeNodes("broker", f.Brokers[1:]) + "."
 	}
-	candidate := rootcause.Candidate{Cause: v.Cause, Title: cmp.Or(infer.Title(v.Cause), v.Cause), Verdict: rootcause.Supported, Evidence: text.Evidence}
+	candidate := rootcause.Candidate{Cause: v.Cause, Title: cmp.Or(infer.Title(v.Cause), v.Cause), Verdict: rootcause.Supported,
+		Evidence: text.Evidence}
 	f.Differential = &rootcause.Result{Symptom: rootcause.Stalled, Candidates: []rootcause.Candidate{candidate}}
 	d.Add(f, text)
 }

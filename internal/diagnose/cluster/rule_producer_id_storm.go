@@ -49,7 +49,8 @@ func (d *diagnosis) checkProducerIDStorm() {
 	d.Add(f, wording.Diagnosis{
 		Summary: "Producers took " + describeSurge(meter, "new producer ID"),
 		Impact: fmt.Sprintf("Each replica that an ID writes to keeps it for a day by default, in about %d bytes of heap: up to %s per broker "+
-			"so far, and %s at this rate.", storm.HeapPerID, humanize.Size(min(s.Count, perDay)*storm.HeapPerID), humanize.Size(perDay*storm.HeapPerID)),
+			"so far, and %s at this rate.", storm.HeapPerID, humanize.Size(min(s.Count, perDay)*storm.HeapPerID),
+			humanize.Size(perDay*storm.HeapPerID)),
 		Evidence: why, Remedy: next,
 	})
 }

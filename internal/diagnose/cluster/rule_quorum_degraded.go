@@ -39,8 +39,9 @@ func (d *diagnosis) checkQuorumDegraded() {
 	f := engine.Finding{Severity: engine.Warning}
 	f.InvolveBrokers(missing) // a combined node has one ID for both roles
 	d.Add(f, wording.Diagnosis{
-		Summary: engine.Capitalized(engine.SomeNodes("controller", missing)) + " " + engine.IsOrAre(len(missing)) + " not keeping up with the metadata quorum",
-		Impact:  needs,
-		Remedy:  "Check the quorum with kafka-metadata-quorum.sh before restarting another controller.",
+		Summary: engine.Capitalized(engine.SomeNodes("controller", missing)) + " " + engine.IsOrAre(len(missing)) +
+			" not keeping up with the metadata quorum",
+		Impact: needs,
+		Remedy: "Check the quorum with kafka-metadata-quorum.sh before restarting another controller.",
 	})
 }

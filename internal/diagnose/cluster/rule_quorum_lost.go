@@ -64,7 +64,8 @@ func (d *diagnosis) checkQuorumLost() {
 		text.Evidence += " kraftside can no longer reach " + engine.SomeNodes("controller", s.unreachedVoters) + "."
 	}
 	if len(s.failing) > 0 {
-		text.Impact = fmt.Sprintf("%s %s down too, and no leader can be replaced.", engine.Capitalized(engine.SomeNodes("broker", s.failing)), engine.IsOrAre(len(s.failing)))
+		text.Impact = fmt.Sprintf("%s %s down too, and no leader can be replaced.",
+			engine.Capitalized(engine.SomeNodes("broker", s.failing)), engine.IsOrAre(len(s.failing)))
 	}
 	if missing := q.Majority() - (len(q.Voters) - len(s.goneVoters)); missing > 0 && len(s.goneVoters) > 0 {
 		f.Confidence = rebalance.Certain

@@ -156,8 +156,9 @@ func describeReplicationImpact(o *health.Outage, lag *readings.ReplicaLag) strin
 
 var replicationHypotheses = []infer.Hypothesis{{
 	// Every replica that the broker lacks is throttled, so it has caught up wherever it was free to.
-	Name: "replicationThrottle", Title: "a replication throttle", Symptoms: []rootcause.Symptom{rootcause.OutOfSync}, Place: rootcause.InCluster, Frequency: infer.Occasional,
-	Requires: []*infer.Question{isThrottled}, Event: isThrottled, Check: "Look for throttled replicas in the configs of the topics.",
+	Name: "replicationThrottle", Title: "a replication throttle", Symptoms: symptoms{rootcause.OutOfSync}, Place: rootcause.InCluster,
+	Frequency: infer.Occasional,
+	Requires:  questions{isThrottled}, Event: isThrottled, Check: "Look for throttled replicas in the configs of the topics.",
 }}
 
 var isThrottled = infer.NewQuestion(infer.CurrentState, func(q *inquiry) infer.Fact {

@@ -75,7 +75,8 @@ func (d *diagnosis) checkUnderMinISRPartitions() {
 	text := wording.Diagnosis{Summary: f.Clause, Impact: describeEffects(&all), Evidence: d.describeTie(), Remedy: d.adviseOnMissingReplicas()}
 	awaited := filterReplicas(d.replicas().adding, func(one replica) bool { return one.isBelowMinISR })
 	if all.UnderReplicated.Count == 0 && len(awaited) > 0 {
-		text.Evidence = "A reassignment is adding replicas to " + engine.SomeNodes("broker", followersOf(awaited)) + ", which already count toward the minimum."
+		text.Evidence = "A reassignment is adding replicas to " + engine.SomeNodes("broker", followersOf(awaited)) +
+			", which already count toward the minimum."
 		text.Remedy = engine.JoinSentences("Cancel the reassignment, or raise its throttle if it has one.", warnOfRestart(awaited))
 	}
 	d.Add(f, text)

@@ -31,7 +31,7 @@ const oneDay = 24 * time.Hour
 // spread schedules n calls at random times in a period.
 func (f *fortnight) spread(n int, from, length time.Duration, do func()) {
 	for range n {
-		f.events = append(f.events, scheduled{from + time.Duration(f.Int64N(int64(length))), do})
+		f.events = append(f.events, scheduled{at: from + time.Duration(f.Int64N(int64(length))), do: do})
 	}
 }
 
@@ -63,9 +63,9 @@ func (f *fortnight) create(n, perRequest int, from, length, lifetime time.Durati
 			deletions = append(deletions, fmt.Sprintf(`RemoveTopicRecord {"topicId":%q}`, clustertest.NumberedTopicID(f.topics)))
 		}
 		at := from + time.Duration(f.Int64N(int64(length)))
-		f.events = append(f.events, scheduled{at, func() { f.Metadata(creations...) }})
+		f.events = append(f.events, scheduled{at: at, do: func() { f.Metadata(creations...) }})
 		if lifetime > 0 {
-			f.events = append(f.events, scheduled{at + lifetime, func() { f.Metadata(deletions...) }})
+			f.events = append(f.events, scheduled{at: at + lifetime, do: func() { f.Metadata(deletions...) }})
 		}
 	}
 }

@@ -46,7 +46,8 @@ func (c AvailabilityIndex) check(topics *image.TopicsImage, name string) (a Topi
 			a.Offline = append(a.Offline, number)
 		} else if len(p.Isr) < len(p.Replicas) {
 			needed, known := c.MinISR.Needed(name, p)
-			if a.MinISRUnknown = a.MinISRUnknown || !known; len(p.Isr) < needed {
+			a.MinISRUnknown = a.MinISRUnknown || !known
+			if len(p.Isr) < needed {
 				a.BelowMinISR = append(a.BelowMinISR, number)
 			}
 		}

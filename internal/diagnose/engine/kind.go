@@ -26,8 +26,8 @@ var noRule = new(Rule)
 // About returns the type of subject that findings of this kind are about.
 func (k Kind) About() subject.Kind { return k.Rule().about }
 
-// Overlaps returns what else reports the same problem as the kind's rule, or 0.
-func (k Kind) Overlaps() Overlap { return k.Rule().Overlaps }
+// IsOutageEffect reports whether findings of this kind are about partitions that an outage has made unavailable.
+func (k Kind) IsOutageEffect() bool { return k.Rule().IsOutageEffect }
 
 // IsFirsthand reports whether findings of this kind are current even if the metadata is not.
 func (k Kind) IsFirsthand() bool { return k.Rule().IsFirsthand() }

@@ -91,7 +91,7 @@ func (f *Finding) Link(cause *Finding, afterward string) {
 	}
 	f.Cause, f.ExplainedBy = cause, cause.Root().ID()
 	because := "Because "
-	if f.Rule.Overlaps != Cluster { // only the timing links it to the outage
+	if !f.Rule.IsOutageEffect { // only the timing links it to the outage
 		because = "Probably because "
 	}
 	reason := because + f.Cause.Clause + "."

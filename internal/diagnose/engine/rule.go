@@ -30,8 +30,8 @@ type Rule struct {
 	NamesCause bool
 	// Place is where the fault lies, if the finding itself shows that.
 	Place rootcause.Place
-	// Overlaps says what else reports the same problem, if anything does.
-	Overlaps Overlap
+	// IsOutageEffect is set if the rule reports unavailable partitions, which a finding about a broker or the cluster explains.
+	IsOutageEffect bool
 
 	// Problem puts the rule's findings into the same incident as those of other rules. By default, a kind is its own problem.
 	// Problems that overlap share an incident too, except for losses.
@@ -69,16 +69,6 @@ const (
 	ProgressProblem  Problem = incident.Progress // messages are held up
 	StabilityProblem Problem = "stability"       // the membership keeps changing
 	LossProblem      Problem = "loss"            // messages will never be processed
-)
-
-// Overlap identifies a problem that is also reported outside a group's diagnosis. The zero value means none.
-type Overlap uint8
-
-// These are the overlaps.
-const (
-	Cluster        Overlap = iota + 1 // unavailable partitions, which a finding about a broker or the cluster explains
-	PastRebalances                    // rebalances that an episode describes
-	OpenRebalance                     // the rebalance in progress
 )
 
 // Alerting says how the findings of a rule are sent. With the zero value, they are sent if they reach notify.severity.

@@ -19,7 +19,7 @@ func (f *Finding) Symptom(timing func(*Finding) (opensAfter, pending int64)) inc
 		},
 		Current: f.Parts, YieldsTo: f.YieldsTo,
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
-		Persists: (f.Persists || f.Rule.Overlaps == Cluster) && !f.isMuted, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
+		Persists: (f.Persists || f.Rule.IsOutageEffect) && !f.isMuted, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
 	}
 	if f.isReplay() { // its remedy is momentary
 		s.Remedy = ""

@@ -30,13 +30,13 @@ func (d *diagnosis) isInLog(of lag.Partition, offset int64) engine.Precondition 
 	p := d.measuredLog(of)
 	switch {
 	case p == nil:
-		return engine.Precondition{Otherwise: fmt.Sprintf("Before you move the offsets back, check with kafka-get-offsets.sh that %s still has offset %d.",
-			name, offset)}
+		return engine.OnlyIf(false, fmt.Sprintf("Before you move the offsets back, check with kafka-get-offsets.sh that %s still has offset %d.",
+			name, offset))
 	case offset < p.Start:
-		return engine.Precondition{Otherwise: fmt.Sprintf("Do not return to offset %d, because %s now starts at %d. Recover the earlier messages "+
-			"from their source.", offset, name, p.Start)}
+		return engine.OnlyIf(false, fmt.Sprintf("Do not return to offset %d, because %s now starts at %d. Recover the earlier messages "+
+			"from their source.", offset, name, p.Start))
 	}
-	return engine.Precondition{IsShown: true}
+	return engine.OnlyIf(true, "")
 }
 
 // hasSameMessages is the precondition for undoing a rewind. After a log was truncated or re-created, the offsets that the group had
@@ -50,13 +50,13 @@ func (d *diagnosis) hasSameMessages(e *groups.OffsetEvent) engine.Precondition {
 		name, p := humanize.Partition(w.Topic, w.Partition), d.measuredLog(partitionOf(w))
 		switch {
 		case slices.ContainsFunc(elections, func(c engine.Change) bool { return c.MayConcern(partitionOf(w)) }) || p != nil && p.End < w.From:
-			return engine.Precondition{Otherwise: "Do not return to the earlier offsets. If the log of " + name +
-				" was truncated or re-created, as it appears, that would skip new messages."}
+			return engine.OnlyIf(false, "Do not return to the earlier offsets. If the log of "+name+
+				" was truncated or re-created, as it appears, that would skip new messages.")
 		case p == nil && (d.NoMetadata || d.PolledMetadata):
-			return engine.Precondition{Otherwise: "Before you undo this, check that the log of " + name + " has not been truncated or re-created."}
+			return engine.OnlyIf(false, "Before you undo this, check that the log of "+name+" has not been truncated or re-created.")
 		}
 	}
-	return engine.Precondition{IsShown: true}
+	return engine.OnlyIf(true, "")
 }
 
 // adviseOnReset returns the step for offsets that moved while the group had no members.
@@ -68,7 +68,7 @@ func (d *diagnosis) adviseOnReset(e *groups.OffsetEvent) string {
 		isPossible = d.hasSameMessages(e)
 	}
 	return engine.Offer(engine.Step{Text: "If the reset was unintended, stop the group and reset it to the previous offsets."},
-		engine.Precondition{!mayBeConsumer, "Ask whether anyone has reset the group's offsets. A consumer's commit can look the same, but skips nothing."},
+		engine.OnlyIf(!mayBeConsumer, "Ask whether anyone has reset the group's offsets. A consumer's commit can look the same, but skips nothing."),
 		isPossible).Text
 }
 
@@ -77,6 +77,6 @@ func (d *diagnosis) adviseOnReset(e *groups.OffsetEvent) string {
 func (q *inquiry) adviseOnInvalidOffset() string {
 	wasDeleted := slices.ContainsFunc(q.affected, func(p partition) bool { return p.OutOfRangeSince > 0 || 0 <= p.Committed && p.Committed < p.Start })
 	return engine.Offer(engine.Step{Text: "Restart the consumer with auto.offset.reset=earliest. With latest, it would skip the remaining messages too."},
-		engine.Precondition{wasDeleted, "Compare the committed offsets with the log's start and end offsets, with kafka-get-offsets.sh. Unless they " +
-			"are below the start, an auto.offset.reset of earliest repeats the whole log."}).Text
+		engine.OnlyIf(wasDeleted, "Compare the committed offsets with the log's start and end offsets, with kafka-get-offsets.sh. Unless they "+
+			"are below the start, an auto.offset.reset of earliest repeats the whole log.")).Text
 }

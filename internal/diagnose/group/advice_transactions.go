@@ -52,7 +52,7 @@ func (d *diagnosis) adviseOnTransaction(t *transaction) string {
 	}
 	return engine.Offer(engine.Step{Text: "Make that producer commit or abort, or restart it. Otherwise the coordinator aborts the transaction " +
 		"when it is " + humanize.Millis(t.TimeoutMs) + " old (transaction.timeout.ms)."},
-		engine.Precondition{!t.awaitsCoordinator(), "Only its transaction coordinator can end it now. If it stays open, read that broker's log."}).Text
+		engine.OnlyIf(!t.awaitsCoordinator(), "Only its transaction coordinator can end it now. If it stays open, read that broker's log.")).Text
 }
 
 const restoreTransactionState = "First restore the unavailable partitions of " + kafka.TransactionsTopic + "."

@@ -5,8 +5,8 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/readings"
 )
 
-// testifying applies a change, in a cluster in which broker 2's sidecar has made the given readings.
-func testifying(change func(*diagnosis), n readings.Node) func(*diagnosis) {
+// withReadings applies a change, in a cluster in which broker 2's sidecar has made the given readings.
+func withReadings(change func(*diagnosis), n readings.Node) func(*diagnosis) {
 	return func(d *diagnosis) {
 		change(d)
 		d.Readings = func() readings.Snapshot { return readings.Snapshot{2: {n}} }
@@ -15,7 +15,7 @@ func testifying(change func(*diagnosis), n readings.Node) func(*diagnosis) {
 
 func withListener(change func(*diagnosis), l readings.Listener) func(*diagnosis) {
 	l.Name, l.Address, l.At = "CLIENT", "kafka-2:9092", now
-	return testifying(change, readings.Node{Listeners: []readings.Listener{l}})
+	return withReadings(change, readings.Node{Listeners: []readings.Listener{l}})
 }
 
 func expired(ago int64) readings.Listener {
@@ -30,7 +30,7 @@ func connectionLimit(value int) string {
 
 func rejecting(address string) func(*diagnosis) {
 	rejected := readings.Rejections{Since: now - onsetAgo, At: now, Address: address, Limit: 50}
-	return testifying(haltOnSecond, readings.Node{Log: &readings.Log{Rejected: rejected}})
+	return withReadings(haltOnSecond, readings.Node{Log: &readings.Log{Rejected: rejected}})
 }
 
 var listenerCases = map[string]causeCase{
@@ -67,7 +67,7 @@ var listenerCases = map[string]causeCase{
 	},
 	"a listener was probed while the stalled broker was starting": {
 		changeLog: changeLog{onset: fencings(2, 1)}, suspect: "brokerUnreachable",
-		change: testifying(haltOnSecond, readings.Node{Listeners: []readings.Listener{{
+		change: withReadings(haltOnSecond, readings.Node{Listeners: []readings.Listener{{
 			Name: "CLIENT", Address: "kafka-2:9092", State: readings.Refuses, HasWorked: true, At: now - onsetAgo + second,
 		}}}),
 	},

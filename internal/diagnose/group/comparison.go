@@ -121,7 +121,7 @@ func (q *inquiry) onsetUnder(t *tenure, p partition) onsetKind {
 		}
 		return unknownOnset
 	}
-	stop := period{p.CommittedAt, q.comparison.heldAt + q.comparison.slack}
+	stop := period{From: p.CommittedAt, Until: q.comparison.heldAt + q.comparison.slack}
 	if t.until <= stop.Until {
 		return withDeparture
 	}
@@ -160,7 +160,7 @@ func (c *comparison) wasReplaced() bool {
 // ranContinuously reports whether the members and the traffic were steady until the stop. Members that have caught up are also stopped
 // by a scheduler, which does that all the time, and by an autoscaler, which waits for a pause in the traffic.
 func (c *comparison) ranContinuously() bool {
-	settled := period{c.stoppedAt - hour, c.stoppedAt - deploymentGap}
+	settled := period{From: c.stoppedAt - hour, Until: c.stoppedAt - deploymentGap}
 	hasTurnover := slices.ContainsFunc(c.stays, func(s *stay) bool { return s.left != nil && settled.Has(s.left.At) })
 	hasOldMember := slices.ContainsFunc(c.incumbents, func(t tenure) bool { return t.joinedAt < settled.Until })
 	return hasOldMember && !hasTurnover && c.heldAt <= c.stoppedAt+c.slack
@@ -171,7 +171,7 @@ const shutdownGrace = 30 * second
 
 // mayHaveShutDown reports whether the old members outlived the stop by no more than a graceful shutdown takes.
 func (c *comparison) mayHaveShutDown() bool {
-	return c.onset == underOldMembers && period{c.heldAt, c.heldAt + shutdownGrace}.Has(c.firstDeparture())
+	return c.onset == underOldMembers && period{From: c.heldAt, Until: c.heldAt + shutdownGrace}.Has(c.firstDeparture())
 }
 
 // wasHandedOver reports whether the old owners stayed in the group when they lost the partitions.
@@ -183,11 +183,11 @@ func (c *comparison) wasHandedOver() bool {
 func (c *comparison) overlaps() bool {
 	followsDeparture := func(s *stay) bool {
 		return slices.ContainsFunc(c.stays, func(other *stay) bool {
-			return other.left != nil && period{s.joinedAt - 2*deploymentGap, s.joinedAt}.Has(other.left.At)
+			return other.left != nil && period{From: s.joinedAt - 2*deploymentGap, Until: s.joinedAt}.Has(other.left.At)
 		})
 	}
 	return slices.ContainsFunc(c.stays, func(s *stay) bool {
-		joinedJustBefore := period{c.stoppedAt - deploymentGap, c.stoppedAt}.Has(s.joinedAt)
+		joinedJustBefore := period{From: c.stoppedAt - deploymentGap, Until: c.stoppedAt}.Has(s.joinedAt)
 		hasFailed := s.left != nil && s.advancedAt != 0 && !s.advancedSince(s.joinedAt)
 		return joinedJustBefore && hasFailed && !c.isIncumbent(s) && !followsDeparture(s)
 	})

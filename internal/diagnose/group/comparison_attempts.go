@@ -22,7 +22,7 @@ func (t tenure) lasted() int64 { return t.until - t.from }
 
 // endsAfter reports whether a member was removed by a timer that started with its first messages, or up to early before them.
 func (t tenure) endsAfter(timeout, early int64) bool {
-	return timeout > 0 && period{timeout - early, timeout + shortLife}.Has(t.lasted())
+	return timeout > 0 && period{From: timeout - early, Until: timeout + shortLife}.Has(t.lasted())
 }
 
 func (t tenure) endsAtOnce() bool { return t.lasted() <= shortLife }
@@ -83,7 +83,7 @@ func (c *comparison) isTied() bool {
 // does. One message has the same effect on each member that gets it.
 func (c *comparison) failsDifferently() bool {
 	return c.isLooping() && c.onset != unknownOnset && engine.Every(c.incumbents, func(old tenure) bool {
-		stayed := period{old.until - c.heldAt - c.slack, old.until - c.stoppedAt + shortLife}
+		stayed := period{From: old.until - c.heldAt - c.slack, Until: old.until - c.stoppedAt + shortLife}
 		isAlike := func(t tenure) bool { return stayed.Has(t.lasted()) }
 		return old.isFatal && !slices.ContainsFunc(c.failed, isAlike)
 	})

@@ -69,7 +69,7 @@ func (q *inquiry) leadWith(lead *judgment, all []judgment) {
 		f.Confidence, because = rebalance.Likely, ", probably because "
 	}
 	f.What, f.Why = cmp.Or(f.Text.Headline, f.Text.Summary), q.describeCause(lead, all)
-	if f.Rule.Overlaps == engine.OpenRebalance { // its summary guesses what the rebalance waits for
+	if f.Kind == RebalanceWaiting { // its summary guesses what the rebalance waits for
 		f.What = humanize.Name(q.ID) + " has been rebalancing for at least " + humanize.Seconds(q.Now-f.Since)
 		f.Text = findingText{Summary: "The rebalance has lasted at least " + humanize.Seconds(q.Now-f.Since)}
 	} else if f.Rule.NamesCause && f.Text.Headline == "" {
@@ -127,7 +127,7 @@ func (q *inquiry) describeSymptom(covers partitions) string {
 		return "is lagging" + in
 	case q.Symptom == cannotJoin && len(q.Members) == 0 && !q.isSimple():
 		return "has no members"
-	case q.Symptom == rebalancing && q.Finding.Rule.Overlaps == engine.OpenRebalance:
+	case q.Symptom == rebalancing && q.Finding.Kind == RebalanceWaiting:
 		return "cannot finish rebalancing"
 	case q.Symptom == rebalancing:
 		return "keeps rebalancing"

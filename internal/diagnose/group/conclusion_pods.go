@@ -17,7 +17,7 @@ func PodsMayExplain(k engine.Kind, cause string, place rootcause.Place) bool {
 	if symptom := k.Symptom(); symptom == "" || symptom == repeating || symptom == skipping {
 		return false
 	}
-	isVague := cause == "" || slices.ContainsFunc(catalog, func(h hypothesis) bool { return h.Name == cause && h.OnlyStopped })
+	isVague := cause == "" || slices.ContainsFunc(catalog, func(h hypothesis) bool { return h.Name == cause && h.IsVague })
 	return isVague && place != inCluster && place != inTraffic
 }
 

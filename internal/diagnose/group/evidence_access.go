@@ -19,9 +19,9 @@ import (
 // neededPermissions returns what a consumer needs for its group and its affected topics.
 func (q *inquiry) neededPermissions() (all []engine.Permission) {
 	for _, operation := range []int8{aclset.Read, aclset.Describe} {
-		all = append(all, engine.Permission{operation, aclset.Group, q.ID})
+		all = append(all, engine.Permission{Operation: operation, Kind: aclset.Group, Name: q.ID})
 		for _, name := range q.affectedTopics() {
-			all = append(all, engine.Permission{operation, aclset.Topic, name})
+			all = append(all, engine.Permission{Operation: operation, Kind: aclset.Topic, Name: name})
 		}
 	}
 	return all
@@ -104,10 +104,11 @@ var accessLost = infer.NewQuestion(infer.MetadataLog, func(q *inquiry) fact {
 		acl := aclset.ACL(*c.Acl)
 		needs := usual
 		if q.mayUse(acl.Principal) && acl.ResourceType != aclset.Group { // many consumers also write
-			needs = append(needs, engine.Permission{aclset.Write, acl.ResourceType, acl.ResourceName})
+			needs = append(needs, engine.Permission{Operation: aclset.Write, Kind: acl.ResourceType, Name: acl.ResourceName})
 		}
 		for _, p := range needs {
-			if isEarlier := c.At < q.Onset.From && (p.Operation != aclset.Describe || c.At < q.lastJoin()); isEarlier || !aclset.Of(acl).Covers(p.Kind, p.Name) {
+			isEarlier := c.At < q.Onset.From && (p.Operation != aclset.Describe || c.At < q.lastJoin())
+			if isEarlier || !aclset.Of(acl).Covers(p.Kind, p.Name) {
 				continue
 			}
 			switch f := q.lossOf(p, c); {
@@ -131,7 +132,8 @@ func (q *inquiry) lossOf(p engine.Permission, c engine.Change) fact {
 	if q.principals() == nil {
 		candidates = append(candidates, "") // a principal that no ACL names
 	}
-	candidates = engine.Distinct(append(slices.DeleteFunc(candidates, func(name string) bool { return !q.mayUse(name) }), q.principals()...), strings.Clone)
+	candidates = engine.Distinct(append(slices.DeleteFunc(candidates, func(name string) bool { return !q.mayUse(name) }),
+		q.principals()...), strings.Clone)
 	// A resource without ACLs is open only with allow.everyone.if.no.acl.found, which was set if the group worked without them.
 	wasOpen := p.Operation != aclset.Write && (!before.acls().Covers(p.Kind, p.Name) || !before.acls().Covers(aclset.Group, q.ID))
 	may := func(s settings, principal string) bool {
@@ -187,7 +189,8 @@ var denialLogged = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) fact {
 		covers := where(q.affected, needsIt)
 		hasAdvanced := slices.ContainsFunc(q.healthy, needsIt) || slices.ContainsFunc(covers, func(p partition) bool { return q.stopOf(p).From > e.At })
 		// A member that is denied its group loses its session. New pods have new addresses.
-		mayBeMember := isOfGroup && (len(q.Members) == 0 || q.Symptom == rebalancing && isFromMember) || !isOfGroup && isFromMember && q.mayUse(e.Principal)
+		mayBeMember := isOfGroup && (len(q.Members) == 0 || q.Symptom == rebalancing && isFromMember) ||
+			!isOfGroup && isFromMember && q.mayUse(e.Principal)
 		if mayBeMember && !hasAdvanced {
 			resource := "topic " + humanize.Name(e.Topic)
 			if isOfGroup {
@@ -217,7 +220,7 @@ var newGroupDenied = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) fact {
 // lastCredentialChange returns the latest change of a credential that the members may use. A change before the problem is harmless if a
 // member has joined since, because that member has authenticated with the credential as it is now.
 func (q *inquiry) lastCredentialChange() (last engine.Change, searched period) {
-	searched = period{max(q.Now-engine.DormantChange, min(q.lastJoin(), cmp.Or(q.Onset.From, q.Now))), q.Now}
+	searched = period{From: max(q.Now-engine.DormantChange, min(q.lastJoin(), cmp.Or(q.Onset.From, q.Now))), Until: q.Now}
 	for _, c := range q.ChangesBetween(searched.From, q.Now, delta.CredentialChanged) {
 		if c.Old != "" && q.mayUse("User:"+c.Resource) {
 			return c, searched

@@ -86,7 +86,8 @@ var othersCutOff = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 	f := infer.Recorded("its members cannot fetch from "+brokerNames(brokers),
 		"The group is stalled in all of that broker's partitions, and advances on other brokers.").
 		Noting("The same holds for " + humanize.Count(len(others), "other group") + ".").In(partitionsOf(set)).SharedAs(fmt.Sprint(brokers))
-	if f.RefinedFix = "Check the network path, DNS and TLS from the members to the address that broker advertises."; q.leaderServes(set[0]) {
+	f.RefinedFix = "Check the network path, DNS and TLS from the members to the address that broker advertises."
+	if q.leaderServes(set[0]) {
 		return f.Noting("The broker serves other groups.").At(inApplicationOrNetwork)
 	}
 	return f
@@ -195,9 +196,10 @@ var mayAwaitTransaction = infer.NewQuestion(infer.CurrentState, func(q *inquiry)
 		return infer.Refuted("No member fetches the partitions")
 	}
 	// The log would grow if a producer were writing ordinary messages.
-	written, isKnown := q.writtenTo(partitionsOf(q.affected), period{q.Onset.Until, (q.Onset.Until + q.Now) / 2})
+	written, isKnown := q.writtenTo(partitionsOf(q.affected), period{From: q.Onset.Until, Until: (q.Onset.Until + q.Now) / 2})
 	return fact{
-		IsHint: isKnown && written == 0 && slices.ContainsFunc(q.affected, func(p partition) bool { return p.Batches != nil && p.Batches.Next.Transactional }),
-		Text:   "No open transaction was found at the committed offsets, but one may follow a few aborted records.",
+		IsHint: isKnown && written == 0 && slices.ContainsFunc(q.affected,
+			func(p partition) bool { return p.Batches != nil && p.Batches.Next.Transactional }),
+		Text: "No open transaction was found at the committed offsets, but one may follow a few aborted records.",
 	}
 })

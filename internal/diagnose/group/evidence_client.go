@@ -125,7 +125,7 @@ func (q *inquiry) movedOffset(topic string, number int32, committedAt int64) (_ 
 	probe := inquiry{diagnosis: q.diagnosis}
 	for _, e := range probe.clientEvents(clientfacts.OffsetReset, clientfacts.Seek) {
 		// An error handler that seeks back again and again commits nothing by that.
-		isTimely := e.Since > 0 && period{committedAt - engine.LateCommitLimit, committedAt + engine.MinGrace}.Has(e.Last)
+		isTimely := e.Since > 0 && period{From: committedAt - engine.LateCommitLimit, Until: committedAt + engine.MinGrace}.Has(e.Last)
 		if isTimely && e.Topic == topic && e.Partition == number && (e.Kind == clientfacts.OffsetReset || e.Count <= 2) {
 			return e, true
 		}

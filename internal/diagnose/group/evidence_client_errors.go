@@ -107,7 +107,7 @@ var gaveUpInOutage = infer.NewQuestion(infer.ClientLog, func(q *inquiry) fact {
 		}
 		for _, stop := range q.restartsAtOnset(brokerStopping...) {
 			// The controller fences a crashed broker only after its clients have noticed.
-			if (period{stop.At - engine.LateCommitLimit, stop.At + longestRetries}).Has(e.Last) {
+			if (period{From: stop.At - engine.LateCommitLimit, Until: stop.At + longestRetries}).Has(e.Last) {
 				return q.reported(e, fmt.Sprintf("its client gave up when broker %d went down", stop.Broker)).Leading().At(inApplication).
 					FixedBy("Restart the consumer, whose process may still be running. Then make it retry for longer, or restart by itself.")
 			}
@@ -173,7 +173,7 @@ var latePollsReported = infer.NewQuestion(infer.ClientLog, func(q *inquiry) fact
 	for _, e := range q.clientEvents(clientfacts.PollTimeout) {
 		// The client leaves the group when it logs this.
 		isRecorded := e.Since > 0 && slices.ContainsFunc(q.recentDepartures(), func(d departure.Departure) bool {
-			return period{e.Last - engine.MinGrace, e.Last + engine.MinGrace}.Has(d.At)
+			return period{From: e.Last - engine.MinGrace, Until: e.Last + engine.MinGrace}.Has(d.At)
 		})
 		mayBeRecent := q.isSinceOnset(e) || e.Since == 0 && (e.Repeats || e.IsFinal)
 		// A member that was late once, and has come back, does not explain a problem that lasts.

@@ -26,7 +26,8 @@ func (q *inquiry) failureAtOffset(kinds ...clientfacts.Kind) (_ clientEvent, fou
 			continue
 		}
 		endsConsumer := e.IsCrash || e.Kind == clientfacts.DeserializerFailed && q.Symptom == cannotJoin
-		if isOnce := e.Kind != clientfacts.Seek && e.IsFinal && (e.Offset == e.named.Committed || endsConsumer); isOnce || e.Repeats && (e.Count > 2 || e.Kind != clientfacts.Seek) {
+		if isOnce := e.Kind != clientfacts.Seek && e.IsFinal && (e.Offset == e.named.Committed || endsConsumer); isOnce || e.Repeats &&
+			(e.Count > 2 || e.Kind != clientfacts.Seek) {
 			return e, true
 		}
 	}

@@ -264,7 +264,8 @@ var hostStoppedAlone = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fa
 	if len(engine.Distinct(set, hostOf)) != 1 || len(ownersOf(set)) < 2 || !q.standsAlone(set) {
 		return fact{}
 	}
-	return infer.Recorded("the members on host "+humanize.Host(hostOf(set[0]))+" share a fault", "They stopped together, and members elsewhere advance.")
+	return infer.Recorded("the members on host "+humanize.Host(hostOf(set[0]))+" share a fault",
+		"They stopped together, and members elsewhere advance.")
 })
 
 // topicStoppedAlone needs several partitions, because one message stops only its own partition, or else all partitions of its member.

@@ -43,12 +43,12 @@ func (d *diagnosis) offsetsPartition() string {
 func (d *diagnosis) replicationStalls() (all []writeStall) {
 	for _, s := range slices.Backward(d.replication.Stalls) {
 		stall := writeStall{
-			period: period{s.From, s.Until},
+			period: period{From: s.From, Until: s.Until},
 			text:   "Records of " + d.offsetsPartition() + " became visible " + humanize.Seconds(s.Until-s.From) + " late.",
 		}
 		if s.Follower != kafka.NoNode {
 			stall = writeStall{
-				period: period{s.Until - replicaLagLimit, s.Until}, isCertain: true,
+				period: period{From: s.Until - replicaLagLimit, Until: s.Until}, isCertain: true,
 				text:   fmt.Sprintf("Broker %d fell out of the ISR of %s %s.", s.Follower, d.offsetsPartition(), engine.Ago(s.Until)),
 				detail: "Until then, writes waited for it.",
 			}
@@ -63,7 +63,8 @@ func (q *inquiry) writeStalls() []writeStall {
 	all := q.replicationStalls()
 	for _, e := range q.linesSinceOnset(brokerlog.WriteFailed, q.offsetsPartition()) {
 		isOfPartition := e.Topic != "" // a group's own write fails for many reasons
-		all = append(all, writeStall{period: period{e.Since - engine.MinGrace, e.At}, text: quote(e), isCertain: isOfPartition, isLogged: true})
+		all = append(all, writeStall{period: period{From: e.Since - engine.MinGrace, Until: e.At}, text: quote(e),
+			isCertain: isOfPartition, isLogged: true})
 	}
 	return slices.DeleteFunc(all, func(s writeStall) bool {
 		return s.Until < q.Onset.From || !s.isCertain && q.Now-s.Until > replicaLagLimit
@@ -85,7 +86,8 @@ func (q *inquiry) moments() []int64 {
 // last for a session timeout, and then for the rebalance.
 func (d *diagnosis) wasDuring(stalls []writeStall, at int64) bool {
 	return slices.ContainsFunc(stalls, func(s writeStall) bool {
-		return s.isCertain && period{s.From, s.Until + cmp.Or(d.longestSession(), brokerconfig.DefaultSessionTimeout) + engine.MinGrace}.Has(at)
+		return s.isCertain && period{From: s.From,
+			Until: s.Until + cmp.Or(d.longestSession(), brokerconfig.DefaultSessionTimeout) + engine.MinGrace}.Has(at)
 	})
 }
 
@@ -190,7 +192,7 @@ func (q *inquiry) stopsWithNeighbors() fact {
 	own := all[q.Coordinator]
 	stoppedTogether := func(c coordinatorProgress) []stop {
 		return slices.DeleteFunc(slices.Clone(c.stops), func(s stop) bool {
-			return !period{q.Onset.From - engine.LateCommitLimit, q.Onset.Until + engine.LateCommitLimit}.Has(s.at)
+			return !period{From: q.Onset.From - engine.LateCommitLimit, Until: q.Onset.Until + engine.LateCommitLimit}.Has(s.at)
 		})
 	}
 	if unstable := len(q.others(own.unstable)); q.Symptom == rebalancing && unstable >= minCompanions && 2*unstable > own.groups {
@@ -254,7 +256,7 @@ var loadFailureLogged = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) fact
 func (q *inquiry) electionAtOnset() *history.Election {
 	window := q.Onset
 	if q.Symptom == repeating {
-		window = period{q.Finding.Since - engine.LateCommitLimit, q.Finding.Since}
+		window = period{From: q.Finding.Since - engine.LateCommitLimit, Until: q.Finding.Since}
 	}
 	for i, e := range slices.Backward(q.elections) {
 		if e.Epoch > 0 && window.Has(e.Image.AppendTime) && len(q.healthy) == 0 {
@@ -312,7 +314,7 @@ var recordTooLarge = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact
 	}
 	estimate := fmt.Sprintf("With %s, the group's record has about %s", humanize.Count(len(r.Members), "member"), humanize.Size(int64(size)))
 	switch limit, err := strconv.Atoi(text); {
-	case q.Type != groups.Classic || q.Rebalancing == nil && q.Finding.Rule.Overlaps != engine.OpenRebalance:
+	case q.Type != groups.Classic || q.Rebalancing == nil && q.Finding.Kind != RebalanceWaiting:
 		return infer.Refuted("The coordinator has stored the group's last rebalance")
 	case err == nil && size > limit:
 		return infer.Recorded(tooLarge, estimate+".").Noting("The topic's max.message.bytes is " + humanize.Size(int64(limit)) + ".")

@@ -66,7 +66,8 @@ var pollsLate = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 
 var latePollsLogged = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) fact {
 	f := q.Ask(pollsLate)
-	if f.Text = "The broker's log confirms that for each departure."; !q.logShowsOnly(departure.PollTimeout) {
+	f.Text = "The broker's log confirms that for each departure."
+	if !q.logShowsOnly(departure.PollTimeout) {
 		return fact{}
 	}
 	return f
@@ -77,7 +78,8 @@ var sessionsExpire = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact
 	if len(found) < evictionTimeouts {
 		return infer.HintedIf(q.lastDeparture().Tied, tiedTimeouts+".")
 	}
-	return infer.Recorded("its members' heartbeats do not arrive within the session timeout of "+humanize.Millis(found[0].Timeout(departure.SessionTimeout)),
+	return infer.Recorded("its members' heartbeats do not arrive within the session timeout of "+humanize.Millis(found[0].
+		Timeout(departure.SessionTimeout)),
 		humanize.Count(len(found), "departure")+" match that timeout.").
 		FixedBy(cmp.Or(q.slowRemedy(q.Onset.From).Do, "Check whether the process is being killed, or is blocked by garbage "+
 			"collection, a busy event loop or the network. If such pauses are expected, raise "+q.sessionSetting()+"."))
@@ -104,13 +106,14 @@ var evictEachOther = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact
 	// The coordinator applies the longest timeout of all members.
 	waitsLonger := slices.ContainsFunc(q.Members, func(m *groups.Member) bool { return m.RebalanceTimeoutMs >= classicHeartbeat })
 	if len(all) < crashLoopDepartures || !engine.Every(all, cannotRejoinInTime) || isOneClient || waitsLonger || q.Symptom == cannotJoin {
-		return infer.HintedIf(engine.Every(all, cannotRejoinInTime) && !waitsLonger, "The rebalance timeout is shorter than the default heartbeat interval.")
+		return infer.HintedIf(engine.Every(all, cannotRejoinInTime) && !waitsLonger,
+			"The rebalance timeout is shorter than the default heartbeat interval.")
 	}
 	return infer.Recorded("its rebalance timeout of "+humanize.Millis(all[0].RebalanceTimeout)+" is too short for the members to rejoin",
 		"Members learn of a rebalance with their next heartbeat, so each join evicts the others.")
 })
 
-var rebalancesRecur = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact { return infer.ObservedIf(q.Finding.Rule.Overlaps == engine.PastRebalances, "") })
+var rebalancesRecur = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact { return infer.ObservedIf(q.Finding.Kind == RebalanceStorm, "") })
 
 var subscriptionsChange = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 	found, total := q.mostRebalances(rebalance.Metadata, rebalance.SubscriptionChanged, rebalance.RegexChanged, rebalance.RegexResolved)
@@ -137,7 +140,7 @@ var membersRejoin = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact 
 // mostRebalances returns the rebalances of a storm that have one of the given causes, newest first, if they are the majority.
 func (q *inquiry) mostRebalances(kinds ...rebalance.Kind) (found []*rebalance.Rebalance, total int) {
 	for _, r := range q.rebalances {
-		if q.Finding.Rule.Overlaps == engine.PastRebalances && r.StartedAt >= q.Finding.Since && r.Continues == 0 && r.Kind() != rebalance.FollowUp {
+		if q.Finding.Kind == RebalanceStorm && r.StartedAt >= q.Finding.Since && r.Continues == 0 && r.Kind() != rebalance.FollowUp {
 			if total++; slices.Contains(kinds, r.Kind()) {
 				found = append(found, r)
 			}
@@ -210,6 +213,6 @@ func (q *inquiry) followsPollInterval(left *departure.Departure) bool {
 	return left.Stall() == 0 && !left.Tied && left.Possible.Has(departure.PollTimeout) && slices.ContainsFunc(q.affected, func(p partition) bool {
 		usual := int64(q.baseline.Rhythm(p.Topic).Usual)
 		isDistinct := p.State == lag.Stalled && 2*usual < left.RebalanceTimeout // otherwise most departures would match
-		return isDistinct && period{p.CommittedAt, p.CommittedAt + usual}.Has(left.At-left.RebalanceTimeout)
+		return isDistinct && period{From: p.CommittedAt, Until: p.CommittedAt + usual}.Has(left.At-left.RebalanceTimeout)
 	})
 }

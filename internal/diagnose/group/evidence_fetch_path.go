@@ -126,7 +126,8 @@ var needsRemoteTier = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fac
 	p, localMs := remote[0], q.tieringOf(remote[0]).localMs
 	isOld := localMs > 0 && q.lag != nil && p.Age.Least-q.sinceFetched(p) > localMs
 	if isOld && q.Symptom != slow {
-		return infer.Hinted("The waiting messages are older than local.retention.ms (" + humanize.Millis(localMs) + "), so they may be only in tiered storage.")
+		return infer.Hinted("The waiting messages are older than local.retention.ms (" + humanize.Millis(localMs) +
+			"), so they may be only in tiered storage.")
 	}
 	return infer.Observed("The waiting messages may be only in tiered storage.")
 })

@@ -54,22 +54,26 @@ var connectorReconfigured = infer.NewQuestion(infer.CurrentState, func(q *inquir
 		})
 	}
 	if q.Ask(beganWithOwners).IsHint && followsChange(q.lastJoin()) {
-		return infer.Recorded("connector "+humanize.Name(name)+" was reconfigured", "Its tasks restarted for a config change, and have not advanced since.").
+		return infer.Recorded("connector "+humanize.Name(name)+" was reconfigured",
+			"Its tasks restarted for a config change, and have not advanced since.").
 			FixedBy("Review the last change of its config. If data still arrives at the destination, the tasks only fail to commit, and " +
 				"a restart repeats messages.")
 	}
 	restarts := slices.DeleteFunc(slices.Clone(q.rebalances), func(r *rebalance.Rebalance) bool {
-		return q.Ask(rebalancesRecur).Is != infer.True || r.StartedAt < q.Finding.Since || !slices.ContainsFunc(r.Members, func(m rebalance.Member) bool { return m.Joined })
+		return q.Ask(rebalancesRecur).Is != infer.True || r.StartedAt < q.Finding.Since ||
+			!slices.ContainsFunc(r.Members, func(m rebalance.Member) bool { return m.Joined })
 	})
 	matched := len(slices.DeleteFunc(slices.Clone(restarts), func(r *rebalance.Rebalance) bool { return !followsChange(r.StartedAt) }))
 	if 2*matched <= len(restarts) {
 		if deployed != nil || q.Ask(rebalancesRecur).Is != infer.True {
 			return fact{}
 		}
-		return infer.Hinted("Each change of a connector's config restarts its tasks.").Noting("This kraftside instance does not follow the worker group.")
+		return infer.Hinted("Each change of a connector's config restarts its tasks.").
+			Noting("This kraftside instance does not follow the worker group.")
 	}
 	return infer.Recorded("connector "+humanize.Name(name)+" keeps being reconfigured, which restarts its tasks",
-		fmt.Sprintf("Its workers in group %s rebalanced for a config change in %d of %d restarts.", humanize.Name(deployed.workers.ID), matched, len(restarts))).
+		fmt.Sprintf("Its workers in group %s rebalanced for a config change in %d of %d restarts.", humanize.Name(deployed.workers.ID),
+			matched, len(restarts))).
 		FixedBy("Stop whatever keeps writing a different config to " + restCall("PUT", name, "config") + ", such as an operator or a deployment job.")
 })
 
@@ -82,7 +86,8 @@ var lagsDownstream = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact
 
 var uncommittedSinceJoin = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 	joined := q.lastJoin()
-	if joined > 0 && engine.Every(q.affected, func(p partition) bool { return p.CommittedAt > joined+engine.MinGrace }) && q.findRestoration().partitions == nil {
+	if joined > 0 && engine.Every(q.affected, func(p partition) bool { return p.CommittedAt > joined+engine.MinGrace }) &&
+		q.findRestoration().partitions == nil {
 		return infer.Refuted("The tasks have committed since the last member joined")
 	}
 	return infer.Observed("No record shows whether an instance is restoring state.")
@@ -97,7 +102,8 @@ var tasksMoved = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 	if r.partitions != nil && r.isPrompt && isPlausible(r.movedAt) {
 		return infer.Recorded("it is still restoring state", r.describeMove()).Noting(r.describeSize())
 	}
-	return infer.HintedIf(isPlausible(q.lastJoin()), "The changelogs hold up to "+humanize.Count(size, "record")+", which the instance may be restoring.")
+	return infer.HintedIf(isPlausible(q.lastJoin()),
+		"The changelogs hold up to "+humanize.Count(size, "record")+", which the instance may be restoring.")
 })
 
 // A restarted process would lose all of its threads, and reuse their names. A single replacement may have any reason.

@@ -32,7 +32,8 @@ func (s settings) quotaOf(user string, m wording.GroupMember, key string) image.
 		return unlimited
 	}
 	host := strings.TrimPrefix(m.Host, "/")
-	clients, users := []image.QuotaEntity{{Type: "client-id", Name: &m.ClientID}, {Type: "client-id"}}, []image.QuotaEntity{{Type: "user", Name: &user}, {Type: "user"}}
+	clients, users := []image.QuotaEntity{{Type: "client-id", Name: &m.ClientID}, {Type: "client-id"}},
+		[]image.QuotaEntity{{Type: "user", Name: &user}, {Type: "user"}}
 	for _, entity := range [][]image.QuotaEntity{
 		{clients[0], users[0]}, {clients[1], users[0]}, {users[0]}, {clients[0], users[1]}, {clients[1], users[1]}, {users[1]},
 		{clients[0]}, {clients[1]}, {{Type: "ip", Name: &host}}, {{Type: "ip"}},
@@ -144,7 +145,7 @@ func (q *inquiry) quotaChanges(in period) []engine.Change {
 
 var quotaTightened = infer.NewQuestion(infer.MetadataLog, func(q *inquiry) fact {
 	result := infer.Refuted("No quota of the members has been lowered")
-	for _, c := range q.quotaChanges(period{q.Onset.From, q.Now}) {
+	for _, c := range q.quotaChanges(period{From: q.Onset.From, Until: q.Now}) {
 		before, after := q.around(c)
 		likely, possible := q.quotaUsers(after)
 		var quota image.ClientQuota
@@ -155,7 +156,8 @@ var quotaTightened = infer.NewQuestion(infer.MetadataLog, func(q *inquiry) fact 
 			}
 			if i := slices.IndexFunc(possible, isLowered); i >= 0 {
 				lowered := after.quotaOf(possible[i], m, c.Name)
-				result = fact{IsHint: result.IsHint || q.canCauseSymptom(lowered), Text: engine.Ago(c.At) + ", " + describeQuota(lowered) + " began to apply."}
+				result = fact{IsHint: result.IsHint || q.canCauseSymptom(lowered),
+					Text: engine.Ago(c.At) + ", " + describeQuota(lowered) + " began to apply."}
 			}
 			isOfGroup := engine.Every(likely, isLowered) && (likely[0] != "" || engine.Every(possible, isLowered))
 			if effective := after.quotaOf(likely[0], m, c.Name); isOfGroup && q.canCauseSymptom(effective) {
@@ -266,7 +268,8 @@ const hostOverrides = "max.connections.per.ip.overrides"
 // limitsConnections reports whether a broker setting can refuse any client. Overrides for single hosts cannot.
 func limitsConnections(setting string) bool {
 	return setting != hostOverrides &&
-		slices.ContainsFunc([]string{"max.connection", "listener", "ssl.", "sasl."}, func(prefix string) bool { return strings.HasPrefix(setting, prefix) })
+		slices.ContainsFunc([]string{"max.connection", "listener", "ssl.", "sasl."},
+			func(prefix string) bool { return strings.HasPrefix(setting, prefix) })
 }
 
 // blockedHost returns a member's host to which a change of max.connections.per.ip.overrides gave a limit of 0, if that still holds.

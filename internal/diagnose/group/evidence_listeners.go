@@ -258,7 +258,8 @@ var listenerHasFailed = infer.NewQuestion(infer.CurrentState, func(q *inquiry) (
 		l := &listeners[failed]
 		clause := fmt.Sprintf("broker %d's %s %s", on.broker, engine.NameOf(l), engine.DescribeFailure(l.State, false))
 		if on.isCommonFactor {
-			fix := "Check the listener's connection limits, and any load balancer, DNS record or firewall in front of " + humanize.Escape(l.Address) + "."
+			fix := "Check the listener's connection limits, and any load balancer, DNS record or firewall in front of " +
+				humanize.Escape(l.Address) + "."
 			return on.lockedOut(clause, "It used to respond to kraftside.", fix)
 		}
 		result = infer.Hinted(engine.Capitalized(clause) + ".")

@@ -35,7 +35,7 @@ var membersFellSilent = infer.NewQuestion(infer.CurrentState, func(q *inquiry) f
 		return fact{Is: infer.True, IsHint: true, Text: "Its last member vanished without leaving the group."}
 	case q.Symptom == cannotJoin:
 		return infer.ObservedIf(last.Tied, "")
-	case q.Finding.Rule.Overlaps == engine.OpenRebalance:
+	case q.Finding.Kind == RebalanceWaiting:
 		return infer.Observed("")
 	case q.isShortLived(): // the question is why they die
 		return infer.Refuted(ownersFailAtOnce)
@@ -52,7 +52,8 @@ var membersFellSilent = infer.NewQuestion(infer.CurrentState, func(q *inquiry) f
 var leftWhileCaughtUp = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 	// No timeout can expire this soon after a commit.
 	last := q.lastDeparture()
-	hasLeft := last.At > 0 && last.Stall() == 0 && !last.Tied && (last.Possible == departure.Left || last.At-q.clockBehind-q.lastCommit() < engine.MinGrace)
+	hasLeft := last.At > 0 && last.Stall() == 0 && !last.Tied &&
+		(last.Possible == departure.Left || last.At-q.clockBehind-q.lastCommit() < engine.MinGrace)
 	wasCaughtUp := engine.Every(q.affected, func(p partition) bool {
 		return p.State != lag.Stalled || q.lag.At-p.Age.Least > last.At-engine.MinGrace
 	})
@@ -160,6 +161,7 @@ func (q *inquiry) newInstanceAround(at, oldJoin int64) string {
 // session would have expired. A classic group's record does not show that while it rebalances.
 func (q *inquiry) isAlive(m *groups.Member) bool {
 	session, since := q.sessionOf(m), q.Onset.Until
-	outlivedSession := session > 0 && q.Now-max(since, q.joinedAt(m.ID)) > session && (q.Rebalancing == nil || q.Type != groups.Classic) && !q.mayBeUnloaded()
+	outlivedSession := session > 0 && q.Now-max(since, q.joinedAt(m.ID)) > session &&
+		(q.Rebalancing == nil || q.Type != groups.Classic) && !q.mayBeUnloaded()
 	return since > 0 && (outlivedSession || q.lastCommitOf(m) > since)
 }

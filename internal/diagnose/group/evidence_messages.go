@@ -43,7 +43,8 @@ var atCodecChange = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact 
 		return infer.Observed("")
 	case len(found) > 0:
 		b := found[0].Batches
-		f := infer.Observed(fmt.Sprintf("The codec changes from %s to %s in %s.", humanize.Name(b.Previous.Codec), humanize.Name(b.Next.Codec), positionOf(found[0])))
+		f := infer.Observed(fmt.Sprintf("The codec changes from %s to %s in %s.", humanize.Name(b.Previous.Codec),
+			humanize.Name(b.Next.Codec), positionOf(found[0])))
 		f.IsHint = q.Symptom == stalled
 		return f
 	case slices.ContainsFunc(q.affected, q.mayHaveLostCodec):
@@ -66,7 +67,8 @@ var codecStopsAll = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact 
 		return fact{}
 	}
 	codec := found[0].Batches.Next.Codec
-	return infer.Recorded("its client cannot decompress "+humanize.Name(codec), q.Ask(atCodecChange).Text).Noting(origin).SharedAs(found[0].Topic + "/" + codec)
+	return infer.Recorded("its client cannot decompress "+humanize.Name(codec), q.Ask(atCodecChange).Text).Noting(origin).
+		SharedAs(found[0].Topic + "/" + codec)
 })
 
 // defaultFetchBytes is the default of max.partition.fetch.bytes in Java and librdkafka.
@@ -80,7 +82,8 @@ var atLargeBatch = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 		return fact{}
 	}
 	b := found[0].Batches
-	return infer.Recorded(fmt.Sprintf("the application cannot get past the batch of %s in %s", humanize.Size(int64(b.Next.Bytes)), positionOf(found[0])),
+	return infer.Recorded(fmt.Sprintf("the application cannot get past the batch of %s in %s", humanize.Size(int64(b.Next.Bytes)),
+		positionOf(found[0])),
 		"The batch before it has "+humanize.Size(int64(b.Previous.Bytes))+".").SharedAs(positionOf(found[0]))
 })
 
@@ -103,7 +106,8 @@ var stopsAtMessage = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact
 	case q.Ask(offsetOutOfRange).Text != "":
 	case siblings.Is == infer.True:
 		return siblings
-	case q.Finding.Kind == "crashLoop", q.hasSteadyMembers() && engine.Every(owners, func(m *groups.Member) bool { return q.joinedAt(m.ID) > q.Onset.Until }):
+	case q.Finding.Kind == "crashLoop", q.hasSteadyMembers() &&
+		engine.Every(owners, func(m *groups.Member) bool { return q.joinedAt(m.ID) > q.Onset.Until }):
 		return infer.Observed("The stall has outlasted a restart or a rejoin.")
 	case len(q.affected) == 1 && q.Symptom == stalled:
 		return infer.Observed("")
@@ -121,7 +125,8 @@ var othersBlockedThere = infer.NewQuestion(infer.CurrentState, func(q *inquiry) 
 		if len(others) > 0 && q.Ask(isReadable).Is == infer.True && len(q.advancingBeside([]partition{p}, 0)) > 0 {
 			return infer.Recorded("the message in "+positionOf(p)+" cannot be processed (a poison pill)",
 				fmt.Sprintf("%s %s blocked at the same offset, and the groups advance in other partitions.",
-					humanize.And(humanize.Limit(humanize.Names(others), engine.MaxInSummary)), engine.IsOrAre(len(others)))).In(partitionsOf([]partition{p})).SharedAs(positionOf(p))
+					humanize.And(humanize.Limit(humanize.Names(others), engine.MaxInSummary)), engine.IsOrAre(len(others)))).
+				In(partitionsOf([]partition{p})).SharedAs(positionOf(p))
 		}
 	}
 	return fact{}
@@ -136,7 +141,8 @@ var offsetOutOfRange = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fa
 	if len(blocked) == 0 || q.Type == groups.Share {
 		return infer.HintedIf(len(deleted) > 0 && q.Symptom == stalled, "The committed offset no longer exists, which may be a result of the stall.")
 	}
-	return infer.Recorded("its committed offset has been deleted, and the client does not reset it", "The log starts after that offset.").In(partitionsOf(blocked)).
+	return infer.Recorded("its committed offset has been deleted, and the client does not reset it", "The log starts after that offset.").
+		In(partitionsOf(blocked)).
 		FixedBy(q.adviseOnInvalidOffset())
 })
 

@@ -58,7 +58,7 @@ var mayHaveSecondCommitter = infer.NewQuestion(infer.CurrentState, func(q *inqui
 })
 
 var logTruncated = infer.NewQuestion(infer.MetadataLog, func(q *inquiry) fact {
-	e, searched := q.Finding.OffsetEvent, period{q.Onset.From - engine.LateCommitLimit, q.Onset.Until}
+	e, searched := q.Finding.OffsetEvent, period{From: q.Onset.From - engine.LateCommitLimit, Until: q.Onset.Until}
 	for _, c := range q.ChangesBetween(searched.From, searched.Until, delta.LeaderUnclean, delta.LeaderEmptied) {
 		if e != nil && c.MayConcern(lag.Partition{Topic: e.Topic, Number: e.Partition}) {
 			return infer.Recorded("the log was truncated: "+humanize.Escape(c.Summary()), q.describeTiming(c)).SharedAs(fmt.Sprint(c.Offset))

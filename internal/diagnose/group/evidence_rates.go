@@ -126,7 +126,8 @@ func (q *inquiry) sizeBefore() (size int) {
 		if r.StartedAt >= q.Onset.Until || !hasLasted || members == 0 {
 			continue
 		}
-		if size = members; r.StartedAt < q.Onset.From-q.longestSession() {
+		size = members
+		if r.StartedAt < q.Onset.From-q.longestSession() {
 			break
 		}
 	}
@@ -150,7 +151,7 @@ func (q *inquiry) compareRates() {
 	}
 	// The rates are averages over growthWindow, so the estimate is uncertain by a part of that. The oldest message is a firm limit.
 	growing := max(oldest, int64(float64(waiting)/(r.produced-r.consumed)*second))
-	q.Onset = period{q.Now - growing - max(growing, growthWindow)/4, q.Now - oldest + engine.MinGrace}
+	q.Onset = period{From: q.Now - growing - max(growing, growthWindow)/4, Until: q.Now - oldest + engine.MinGrace}
 	samples := q.surroundings.lagHistory(q.ID)
 	if q.IsOnsetRough = len(samples) > 0 && samples[0].At > max(q.Onset.From+engine.MinGrace, q.createdAt()+engine.LateCommitLimit); q.IsOnsetRough {
 		q.Onset.From -= growing // the rates may have changed since the lag began to grow
@@ -162,7 +163,8 @@ func (q *inquiry) compareRates() {
 	}
 	// A longer period has less random error, but kraftside or the group may be too young for it.
 	for _, length := range []int64{5 * growthWindow, growthWindow, growthWindow / 2} {
-		if written, isKnown := q.writtenTo(partitionsOf(q.affected), period{q.Onset.From - length, q.Onset.From}); isKnown && q.createdAt() <= q.Onset.From-length {
+		if written, isKnown := q.writtenTo(partitionsOf(q.affected),
+			period{From: q.Onset.From - length, Until: q.Onset.From}); isKnown && q.createdAt() <= q.Onset.From-length {
 			r.seconds = float64(length) / second
 			r.before = float64(written) / r.seconds
 			r.dispersion = q.dispersion()

@@ -19,7 +19,8 @@ import (
 
 var wasDeleted = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 	e := q.Finding.OffsetEvent
-	return infer.ObservedIf(q.Finding.Kind == "messagesLost" || e != nil && e.Kind == groups.OffsetsInvalidated, "Kafka does not record why it deleted messages.")
+	return infer.ObservedIf(q.Finding.Kind == "messagesLost" || e != nil && e.Kind == groups.OffsetsInvalidated,
+		"Kafka does not record why it deleted messages.")
 })
 
 // deletionPeriod returns the period in which a change can have caused the deletion. It reaches far back, because a deletion may be
@@ -31,15 +32,15 @@ func (q *inquiry) deletionPeriod() period {
 	}
 	noticed := period{From: q.Now}
 	for _, p := range lost {
-		noticed = period{min(noticed.From, cmp.Or(p.LastLoss.Since, q.Now)), max(noticed.Until, p.LastLoss.DeletedAt)}
+		noticed = period{From: min(noticed.From, cmp.Or(p.LastLoss.Since, q.Now)), Until: max(noticed.Until, p.LastLoss.DeletedAt)}
 	}
-	return period{noticed.From - forecastHorizon, cmp.Or(noticed.Until, q.Now)}
+	return period{From: noticed.From - forecastHorizon, Until: cmp.Or(noticed.Until, q.Now)}
 }
 
 // lifetimeOf returns the period in which the newest message that a partition lost can have been in the log.
 func (q *inquiry) lifetimeOf(p partition) period {
 	if l := &p.LastLoss; l.Age > 0 {
-		return period{l.DeletedAt - l.Age, l.DeletedAt}
+		return period{From: l.DeletedAt - l.Age, Until: l.DeletedAt}
 	}
 	return q.deletionPeriod()
 }
@@ -71,7 +72,7 @@ func (q *inquiry) retentionChanges(p partition, in period) []engine.Change {
 // lowestRetention returns the lowest limits to which the newest lost message of a partition was subject.
 func (q *inquiry) lowestRetention(p partition) brokerconfig.Retention {
 	lifetime, lowest := q.lifetimeOf(p), q.Configs.Retention(p.Topic, p.leader)
-	if len(q.retentionChanges(p, period{lifetime.Until, q.Now})) > 0 {
+	if len(q.retentionChanges(p, period{From: lifetime.Until, Until: q.Now})) > 0 {
 		lowest = q.retentionAt(lifetime.Until, p)
 	}
 	for _, c := range q.retentionChanges(p, lifetime) {
@@ -114,7 +115,8 @@ var retentionLowered = infer.NewQuestion(infer.MetadataLog, func(q *inquiry) fac
 				continue
 			}
 			f := q.blameSetting(c)
-			if old, now := q.retentionAt(c.At-1, p), q.Configs.Retention(p.Topic, p.leader); !isBelow(now.Ms, old.Ms) && !isBelow(now.Bytes, old.Bytes) {
+			if old, now := q.retentionAt(c.At-1, p), q.Configs.Retention(p.Topic, p.leader); !isBelow(now.Ms, old.Ms) &&
+				!isBelow(now.Bytes, old.Bytes) {
 				f.RefinedFix, f.Command, f.IsAfterRepair = "The retention has been restored. "+recoverMessages, kafkacmd.Command{}, true
 			}
 			return f

@@ -58,7 +58,8 @@ var onlyOneHost = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 	for i, attribute := range []func(partition) string{hostOf, rackOf} {
 		set := isolate(q, attribute)
 		if values := engine.Distinct(set, attribute); len(values) == 1 && len(ownersOf(set)) > 1 {
-			return infer.Hinted("All members " + []string{"on host ", "in rack "}[i] + humanize.Host(values[0]) + " have stopped, and members elsewhere advance.")
+			return infer.Hinted("All members " + []string{"on host ", "in rack "}[i] + humanize.Host(values[0]) +
+				" have stopped, and members elsewhere advance.")
 		}
 	}
 	return fact{}

@@ -53,7 +53,7 @@ func (d *diagnosis) mayBeBackfill(falling partitions, current combinedRates) boo
 	// The lag leaves its usual range up to a few minutes after it begins to grow.
 	until := d.baseline.TimeLag.UsualAt - growthStep
 	for _, length := range []int64{5 * growthWindow, growthWindow} {
-		if written, isKnown := d.writtenTo(falling, period{until - length, until}); isKnown {
+		if written, isKnown := d.writtenTo(falling, period{From: until - length, Until: until}); isKnown {
 			return current.Consumed >= (1-rateMargin)*float64(written)*second/float64(length)
 		}
 	}

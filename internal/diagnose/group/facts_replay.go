@@ -156,7 +156,8 @@ const maxRestored = 40
 // describeReplay returns what a finding adds about a replay that has not finished.
 func (d *diagnosis) describeReplay(e *groups.OffsetEvent, r replay, isRunning bool) (text findingText) {
 	if r.repeated > 0 {
-		text.Summary = fmt.Sprintf("It has repeated at least %s, and up to %d more can still be prevented", humanize.Count(r.repeated, "message"), r.remaining)
+		text.Summary = fmt.Sprintf("It has repeated at least %s, and up to %d more can still be prevented",
+			humanize.Count(r.repeated, "message"), r.remaining)
 	} else {
 		text.Summary = "Repeating up to " + humanize.Count(r.remaining, "message") + " can still be prevented"
 	}
@@ -177,7 +178,8 @@ func (d *diagnosis) describeReplay(e *groups.OffsetEvent, r replay, isRunning bo
 	if more := len(r.pending) - len(offsets); more > 0 {
 		after += fmt.Sprintf(" (this omits %s, whose offsets kraftside then prints)", humanize.Count(more, "partition"))
 	}
-	restore := engine.Offer(engine.Step{"If the reset was unintended, " + before + "restore the earlier offsets" + after + ".", d.commandGroup().ResetOffsets(offsets)},
+	restore := engine.Offer(engine.Step{Text: "If the reset was unintended, " + before + "restore the earlier offsets" + after + ".",
+		Command: d.commandGroup().ResetOffsets(offsets)},
 		d.hasSameMessages(e))
 	text.Remedy, text.Command = restore.Text, restore.Command
 	return text

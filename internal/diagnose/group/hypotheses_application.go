@@ -103,14 +103,14 @@ var applicationHypotheses = []hypothesis{{
 	// not expired. In a classic group, its last commit must precede the rebalance by more than 2 s.
 	Name: "staleInstance", Title: "a replaced static member", Symptoms: symptoms{stalled, rebalancing}, Place: inApplication,
 	Only: instanceReplaced, Event: instanceReplaced, Check: "Check whether a process with the member's group.instance.id is still running.",
-	OnlyStopped: true,
+	IsVague: true,
 }, {
 	// The timing of most departures, and at least two, matches the session timeout.
 	Name: "sessionTimeout", Title: "a process that is killed or frozen", Symptoms: symptoms{rebalancing}, Place: inApplicationOrNetwork,
 	Frequency: infer.Common, Only: membersLeft, Requires: questions{mayExpire}, Event: sessionsExpire, Action: infer.TunesTimeouts,
-	Check:       "Check whether the processes are being killed, or are blocked by garbage collection, a busy event loop or the network.",
-	Reported:    evictionsReported,
-	OnlyStopped: true,
+	Check:    "Check whether the processes are being killed, or are blocked by garbage collection, a busy event loop or the network.",
+	Reported: evictionsReported,
+	IsVague:  true,
 }, {
 	Name: "subscriptionsChange", Title: "subscription changes", Symptoms: symptoms{rebalancing},
 	Only: rebalancesRecur, Event: subscriptionsChange, Check: "Run kraftside explain with --since to list each rebalance's cause.",
@@ -124,15 +124,15 @@ var applicationHypotheses = []hypothesis{{
 	// Members keep leaving, and the broker's log shows that they left normally.
 	Name: "membersRestart", Title: "a crash loop or repeated restarts", Symptoms: symptoms{rebalancing, stalled}, Place: inApplication,
 	Frequency: infer.Common, Only: keepLeaving, Scope: saysMoreThanSymptom, Event: normalLeavesLogged,
-	Check:       "Check the restart count of the application's processes.",
-	Fix:         "Find out what closes the consumers, such as an exception, a liveness probe or an autoscaler.",
-	OnlyStopped: true,
+	Check:   "Check the restart count of the application's processes.",
+	Fix:     "Find out what closes the consumers, such as an exception, a liveness probe or an autoscaler.",
+	IsVague: true,
 }, {
 	// The group has fewer members than before the lag began to grow, and consumes less.
 	Name: "membersLost", Title: "lost members", Symptoms: symptoms{slow}, Place: inApplicationOrNetwork, Frequency: infer.Occasional,
 	Requires: questions{hasShrunk, consumptionFell}, Event: hasShrunk, Check: "Compare the number of running processes with the group's members.",
-	Fix:         "Find out why the missing members are not in the group. If their processes are running, their logs show why they cannot join.",
-	OnlyStopped: true,
+	Fix:     "Find out why the missing members are not in the group. If their processes are running, their logs show why they cannot join.",
+	IsVague: true,
 }, {
 	// The broker's log shows a refusal since the last join. A refused member leaves no record.
 	Name: "joinRefused", Title: "a refused join", Symptoms: symptoms{cannotJoin, slow}, Place: inApplication, Frequency: infer.Occasional,
@@ -168,13 +168,14 @@ var applicationHypotheses = []hypothesis{{
 	// Ruled out if the owners advance elsewhere.
 	Name: "memberStopped", Title: "a dead or hung member", Symptoms: engine.Disrupting, Place: inApplicationOrNetwork, Frequency: infer.Common,
 	Only: joins, Requires: questions{ownerMayBeDown}, Scope: membersFellSilent, Compared: memberStoppedAlone,
-	Check:       "Check whether {members} is running. If it is, take a thread dump, and restart it if it is blocked.",
-	OnlyStopped: true,
+	Check:   "Check whether {members} is running. If it is, take a thread dump, and restart it if it is blocked.",
+	IsVague: true,
 }, {
 	// Suspected if the last member left normally while it was caught up.
 	Name: "stopped", Title: "an application that was stopped, scaled down or redeployed", Symptoms: symptoms{cannotJoin},
-	Place: inApplication, Frequency: infer.Common, Only: joins, Scope: leftWhileCaughtUp, Check: "Check the application's last deployment and its replica count.",
-	OnlyStopped: true,
+	Place: inApplication, Frequency: infer.Common, Only: joins, Scope: leftWhileCaughtUp,
+	Check:   "Check the application's last deployment and its replica count.",
+	IsVague: true,
 }, {
 	// A poison pill. Another group is stalled at the same readable offset, or the failure follows the partition to new members.
 	// Suspected if one partition stalls. Its fix diverts messages, so all support needs other messages of the topic to succeed.
@@ -191,8 +192,8 @@ var applicationHypotheses = []hypothesis{{
 	// The application's log has an uncaught error that ended the consumer, its thread dump has no consumer, or its container has ended.
 	Name: "crashed", Title: "a crash", Symptoms: engine.Disrupting, Place: inApplication, Frequency: infer.Common,
 	Only: crashReported, Reported: crashReported, Logs: "an uncaught error",
-	Fix:         fixOrRollBack,
-	OnlyStopped: true, InPods: true,
+	Fix:     fixOrRollBack,
+	IsVague: true, InPods: true,
 }, {
 	// Suspected if the members are alive and commit nothing. Commits in other partitions do not rule it out, because frameworks
 	// track each partition's offset separately. A restart would repeat the messages.
@@ -235,7 +236,8 @@ var applicationHypotheses = []hypothesis{{
 	Fix:      "Restore the application's group.id. A new group has no offsets, so allowing it would skip or repeat messages.",
 	Reported: otherGroupReported,
 }, {
-	Name: "processingSlowed", Title: "slower processing", Symptoms: symptoms{slow}, Place: inApplication, Frequency: infer.Common, HarmedBy: infer.AddsMembers,
+	Name: "processingSlowed", Title: "slower processing", Symptoms: symptoms{slow}, Place: inApplication, Frequency: infer.Common,
+	HarmedBy: infer.AddsMembers,
 	Requires: questions{consumptionFell}, Scope: consumptionFell, Check: "Check the handler's latency, and the systems that it calls.",
 	Reported: slowHandlerReported,
 }, {
@@ -250,8 +252,9 @@ var applicationHypotheses = []hypothesis{{
 	Reported: threadPolls,
 }, {
 	// Suspected if an offset keeps going back in one epoch. A commit does not record its sender.
-	Name: "secondCommitter", Title: "a second committer", Symptoms: symptoms{repeating, stalled, slow}, Place: inApplication, Frequency: infer.Occasional,
-	Only: mayHaveSecondCommitter, Check: "Search your deployments for a second job with this group.id.",
+	Name: "secondCommitter", Title: "a second committer", Symptoms: symptoms{repeating, stalled, slow}, Place: inApplication,
+	Frequency: infer.Occasional,
+	Only:      mayHaveSecondCommitter, Check: "Search your deployments for a second job with this group.id.",
 }, {
 	// Suspected if the offset went back within a minute after a rebalance.
 	Name: "uncommittedWork", Title: "uncommitted work in a rebalance", Symptoms: symptoms{repeating}, Place: inApplication, Frequency: infer.Common,

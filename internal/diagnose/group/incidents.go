@@ -20,7 +20,8 @@ func (c *Checker) UpdateIncidents(current, wasCurrent map[int32]bool, visit func
 		g := e.group
 		needsText := !c.reuses || !wasCurrent[g.Partition] || unsettled[subject.OfGroup(g.ID)]
 		if e.isHealthy() && !needsText {
-			o = incident.Observation{Group: g.ID, Partition: g.Partition, At: c.shared.Now, Outcome: incident.Recovered, IsSteady: true, Symptoms: o.Symptoms[:0]}
+			o = incident.Observation{Group: g.ID, Partition: g.Partition, At: c.shared.Now, Outcome: incident.Recovered, IsSteady: true,
+				Symptoms: o.Symptoms[:0]}
 			if c.shared.GroupRules.For(g.ID).Ignore {
 				o.Outcome = incident.Ignored
 			}

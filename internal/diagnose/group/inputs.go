@@ -29,7 +29,8 @@ func (d *diagnosis) takeStock() (available engine.Input) {
 		}
 		return available
 	}
-	if available |= engine.State | engine.AnyBacklog; len(d.Members) > 0 {
+	available |= engine.State | engine.AnyBacklog
+	if len(d.Members) > 0 {
 		available |= engine.Members
 		// Only the difference between two polls shows a rebalance, or a static member that replaces another.
 		if d.StandIn.Reason != "" {

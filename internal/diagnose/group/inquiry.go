@@ -102,7 +102,8 @@ func (q *inquiry) locate() {
 	owners, all, named := make(map[lag.Partition]*groups.Member), q.progress(), partitions(q.Finding.Partitions)
 	for i := 0; q.Type != groups.Share && i < len(q.Members); i++ {
 		q.eachAssigned(q.Members[i], func(p lag.Partition, _ *lag.PartitionLag) {
-			if owners[p] = q.Members[i]; named.Contains(p.Topic, p.Number) && q.commitOf(p).Topic == "" {
+			owners[p] = q.Members[i]
+			if named.Contains(p.Topic, p.Number) && q.commitOf(p).Topic == "" {
 				all = append(all, &lag.PartitionLag{Partition: p, Committed: -1, CommittedAt: q.Finding.Since})
 			}
 		})
@@ -146,11 +147,12 @@ func (q *inquiry) date() {
 			if q.baseline.Rhythm(p.Topic).Usual == 0 && q.Symptom == stalled { // few applications commit less often
 				stop.Until += engine.LateCommitLimit - engine.MinGrace
 			}
-			q.Onset = period{min(q.Onset.From, stop.From), max(q.Onset.Until, stop.Until)}
+			q.Onset = period{From: min(q.Onset.From, stop.From), Until: max(q.Onset.Until, stop.Until)}
 			q.IsOnsetRough = q.IsOnsetRough || q.wasStalledAtFirstSight(p)
 		}
 	case since != 0:
-		q.Onset, q.IsOnsetRough = period{since - q.longestSession() - engine.MinGrace, since + engine.MinGrace}, q.Rebalancing != nil && q.Rebalancing.Late
+		q.Onset = period{From: since - q.longestSession() - engine.MinGrace, Until: since + engine.MinGrace}
+		q.IsOnsetRough = q.Rebalancing != nil && q.Rebalancing.Late
 	}
 }
 
@@ -164,18 +166,18 @@ func (q *inquiry) wasStalledAtFirstSight(p partition) bool {
 func (q *inquiry) stopOf(p partition) period {
 	// Had the fault begun more than one interval after the last commit, there would have been another. Before that, a client may
 	// work through what it had prefetched for a few intervals.
-	usual, stop := int64(q.baseline.Rhythm(p.Topic).Usual), period{p.CommittedAt, p.CommittedAt}
+	usual, stop := int64(q.baseline.Rhythm(p.Topic).Usual), period{From: p.CommittedAt, Until: p.CommittedAt}
 	if p.State == lag.Stalled {
-		written := period{q.lag.At - p.Age.Most, q.lag.At - p.Age.Least}
+		written := period{From: q.lag.At - p.Age.Most, Until: q.lag.At - p.Age.Least}
 		if p.Age.Most == lag.None {
 			written.From = 0
 		}
-		stop = period{min(stop.From, max(written.From, stop.From-engine.LateCommitLimit)), max(stop.Until, written.Until)}
+		stop = period{From: min(stop.From, max(written.From, stop.From-engine.LateCommitLimit)), Until: max(stop.Until, written.Until)}
 		if q.wasStalledAtFirstSight(p) {
-			stop = period{written.Until, written.Until}
+			stop = period{From: written.Until, Until: written.Until}
 		}
 	}
-	return period{stop.From - max(engine.MinGrace, 3*usual), stop.Until + max(engine.MinGrace, usual)}
+	return period{From: stop.From - max(engine.MinGrace, 3*usual), Until: stop.Until + max(engine.MinGrace, usual)}
 }
 
 // coincides reports whether an event fits the onset in any of the given partitions, and returns those. For other symptoms than a

@@ -48,7 +48,8 @@ func (c *Checker) lags(of iter.Seq[*pipeline.Group], yield func(*lag.Group) bool
 			s, isSteady = c.shared.Tracker.Steady(g.ID)
 		}
 		if isSteady {
-			total := lag.Lag{State: lag.KeepsUp, Messages: s.Messages, Age: lag.Age{Likely: s.Age, Most: lag.None}, CatchUpIn: lag.None, LossIn: lag.None}
+			total := lag.Lag{State: lag.KeepsUp, Messages: s.Messages, Age: lag.Age{Likely: s.Age, Most: lag.None}, CatchUpIn: lag.None,
+				LossIn: lag.None}
 			l = lag.Group{ID: g.ID, At: s.At, Lag: total, Partitions: l.Partitions[:0]}
 		} else if !c.shared.Tracker.ReadGroup(g.ID, &l) {
 			continue

@@ -19,7 +19,7 @@ func (d *diagnosis) explainByCluster() {
 	var unavailable partitions // those that first was found for
 	for i := range d.Findings {
 		f := &d.Findings[i]
-		if f.Rule.Overlaps != engine.Cluster {
+		if !f.Rule.IsOutageEffect {
 			continue
 		}
 		affected := partitions(f.Partitions)
@@ -33,7 +33,7 @@ func (d *diagnosis) explainByCluster() {
 		}
 	}
 	for i := 0; first != nil && i < len(d.Findings); i++ {
-		if f := &d.Findings[i]; f.Rule.Overlaps != engine.Cluster && d.mayResultFrom(f, first, unavailable) {
+		if f := &d.Findings[i]; !f.Rule.IsOutageEffect && d.mayResultFrom(f, first, unavailable) {
 			f.Link(first, d.describeRestart())
 		}
 	}

@@ -45,7 +45,7 @@ func (q *inquiry) noteBrokers(all []judgment) {
 			return j.Verdict == rootcause.Supported && j.IsCommonFactor && *j.Blamed == *lead.Blamed
 		}
 		fix := engine.JoinSentences(lead.RefinedFix, q.CommandLine(lead.Command))
-		f.Blame = &engine.Blame{*lead.Blamed, lead.Name, lead.Clause, fix, slices.ContainsFunc(all, isFirm)}
+		f.Blame = &engine.Blame{Broker: *lead.Blamed, Cause: lead.Name, Clause: lead.Clause, Fix: fix, IsCommonFactor: slices.ContainsFunc(all, isFirm)}
 	case slices.Contains(engine.Stopping, q.Symptom) && lead == nil && len(q.healthy) == 0:
 		for _, on := range q.unreachedBrokers() {
 			f.SuspectedBrokers = append(f.SuspectedBrokers, on.broker)

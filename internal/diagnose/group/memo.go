@@ -139,7 +139,8 @@ func (c *Checker) remember(s steady.Group) bool {
 		m.kinds = append(m.kinds, d.Findings[i].Kind)
 	}
 	var isReusable bool
-	if m.inputs, isReusable = c.inputsOf(d.Group, m.topics); !isReusable || m.until <= c.shared.Now || c.shared.Now-m.inputs.lastOffsetEvent <= eventWindow {
+	if m.inputs, isReusable = c.inputsOf(d.Group, m.topics); !isReusable || m.until <= c.shared.Now ||
+		c.shared.Now-m.inputs.lastOffsetEvent <= eventWindow {
 		return false
 	}
 	s.Memo.Store(new(m))

@@ -29,7 +29,7 @@ func (d *diagnosis) lateLimits(topic string) (warning, critical int64) {
 
 // isUnstable reports whether a finding says that the group rebalances too often or for too long.
 func isUnstable(f engine.Finding) bool {
-	return f.Severity == engine.Warning && !f.IsRoutine && (f.Rule.Problem == engine.StabilityProblem || f.Rule.Overlaps == engine.OpenRebalance)
+	return f.Severity == engine.Warning && !f.IsRoutine && (f.Rule.Problem == engine.StabilityProblem || f.Kind == RebalanceWaiting)
 }
 
 // escalateByOutcome makes an unstable group critical once its messages are as late as in a critical stall. A commit between two
@@ -62,7 +62,7 @@ func (d *diagnosis) opensAfter(f *engine.Finding) int64 {
 	isChurn := f.Rule.Problem == engine.StabilityProblem && f.Rule.Symptom == rebalancing
 	isMeasured := f.Rule.Needs&(engine.Lag|engine.Backlog|engine.MemberBacklog) != 0 || f.Rule.Problem == engine.LossProblem || f.Until > 0
 	switch {
-	case isChurn && f.Severity != engine.Critical && d.keptUp(period{f.Since, d.Now}):
+	case isChurn && f.Severity != engine.Critical && d.keptUp(period{From: f.Since, Until: d.Now}):
 		return incident.Never
 	case isMeasured:
 		return 0

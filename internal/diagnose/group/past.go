@@ -78,7 +78,8 @@ func (d *diagnosis) addPause(p *baseline.Pause) bool {
 	if e := d.baseline.Expect(p.Topic, p.From, !p.WasEmpty); p.Until-p.From < e.Normal || e.Habit == baseline.Scheduled {
 		return false
 	}
-	if d.Rule = anyStall.Rule(); p.WasEmpty {
+	d.Rule = anyStall.Rule()
+	if p.WasEmpty {
 		d.Rule = engine.Kind("noConsumers").Rule()
 	}
 	f := engine.Finding{

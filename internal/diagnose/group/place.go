@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// alibi is evidence for a place without a cause. Most show that the cluster serves the group properly.
-type alibi struct {
+// placeRule is evidence for a place without a cause. Most show that the cluster serves the group properly.
+type placeRule struct {
 	Symptoms symptoms
 	Place    rootcause.Place
 	// True and False list the facts that must have those values. The true facts are shown, followed by Summary, which stands for
@@ -27,8 +27,8 @@ var (
 
 const servesGroup = "The coordinator accepts writes, and no ACL or quota change affects the group."
 
-// alibis is ordered from the most specific place to the least.
-var alibis = []alibi{
+// placeRules is ordered from the most specific place to the least.
+var placeRules = []placeRule{
 	{symptoms{stalled}, inApplication, questions{reachesLeaders, isReadable}, append(questions{mayAwaitTransaction}, clusterIsWell...), servesGroup},
 	{symptoms{stalled}, inApplicationOrNetwork, questions{isReadable}, append(questions{mayAwaitTransaction}, acceptsClients...), servesGroup},
 	{symptoms{slow}, inApplicationOrNetwork, questions{leadersKeepUp, consumptionFell}, clusterIsWell, servesGroup},
@@ -37,7 +37,8 @@ var alibis = []alibi{
 	{symptoms{cannotJoin}, inApplicationOrNetwork, questions{isReadable}, acceptsClients, servesGroup},
 	{symptoms{rebalancing}, inApplicationOrNetwork, nil, slices.Concat(acceptsClients, questions{recordTooLarge}), servesGroup},
 	{symptoms{skipping}, inCluster, questions{deletedEarly}, nil, ""},
-	{symptoms{repeating}, inApplication, nil, questions{coordinatorFails, logTruncated, coordinatorMoved}, "The coordinator accepts writes, and has not moved."},
+	{symptoms{repeating}, inApplication, nil, questions{coordinatorFails, logTruncated, coordinatorMoved},
+		"The coordinator accepts writes, and has not moved."},
 }
 
 // place returns where the fault lies, and the evidence for that if it is not the leading cause. For an unknown place, it says
@@ -66,7 +67,7 @@ func (q *inquiry) place(all []judgment) (_ rootcause.Place, evidence findingText
 		return place, evidence
 	}
 	isGap := false
-	for _, a := range alibis {
+	for _, a := range placeRules {
 		if !slices.Contains(a.Symptoms, q.Symptom) {
 			continue
 		}

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// This file adds the pods to a diagnosis that was made without them: by an earlier release, or for an incident. The earlier verdicts
+// This file adds the pods to a diagnosis that was made without them, as that of a past incident was. The earlier verdicts
 // take the place of the facts behind them. The pods' hypotheses, the order, the place and the harm check are those of any inquiry.
 
 // Conclusion is the outcome of a finding's inquiry.
@@ -71,7 +71,8 @@ func DiagnoseWithPods(e *Earlier, pods *podfacts.Facts) Conclusion {
 		j := &all[i]
 		candidate := earlier[j.Name]
 		if j.Pods != nil {
-			candidate = rootcause.Candidate{Cause: j.Name, Title: j.Title, Verdict: j.Verdict, Evidence: j.Describe(), Confirm: cmp.Or(j.RefinedCheck, j.Check)}
+			candidate = rootcause.Candidate{Cause: j.Name, Title: j.Title, Verdict: j.Verdict, Evidence: j.Describe(),
+				Confirm: cmp.Or(j.RefinedCheck, j.Check)}
 		}
 		candidate.Verdict, candidate.IsSuspect = j.Verdict, false
 		c.Candidates = append(c.Candidates, candidate)

@@ -34,10 +34,11 @@ func (d *diagnosis) checkAheadOfLog() {
 	}
 	f, text := engine.Finding{Severity: d.unlessDormant(engine.Warning), Partitions: ahead}, describeAheadOfLog(d.ID, d.lag.Ahead, ahead)
 	c, leader, truncated := d.truncation()
-	text.Remedy = engine.Offer(engine.Step{Text: "Stop the group and reset its offsets in " + engine.SomePartitions(truncated) + " to a time just before the log changed, " +
+	text.Remedy = engine.Offer(engine.Step{Text: "Stop the group and reset its offsets in " + engine.SomePartitions(truncated) +
+		" to a time just before the log changed, " +
 		"from which it consumes some messages again. Otherwise auto.offset.reset applies."},
-		engine.Precondition{truncated != nil, "Find out what committed them. Check kraftside history for the topic, any tool that copies offsets, " +
-			"and the client's commit logic. A consumer that starts now applies auto.offset.reset."}).Text
+		engine.OnlyIf(truncated != nil, "Find out what committed them. Check kraftside history for the topic, any tool that copies offsets, "+
+			"and the client's commit logic. A consumer that starts now applies auto.offset.reset.")).Text
 	if truncated != nil {
 		f.Confidence, f.Place, f.Since, f.SharedID = rebalance.Likely, inCluster, c.At, fmt.Sprint("logTruncated/", c.Offset)
 		if len(d.Members) > 0 {

@@ -71,7 +71,8 @@ func (d *diagnosis) checkObjective() bool {
 	if d.lag.State == lag.KeepsUp {
 		text.Remedy = "The group keeps up, but commits too rarely for its objective. Commit more often, or raise max-lag."
 	}
-	d.add(engine.Finding{Severity: engine.Critical, Partitions: late, Messages: rates.Messages, IsRecovering: d.lag.State == lag.CatchingUp}, d.withUsualLag(text))
+	d.add(engine.Finding{Severity: engine.Critical, Partitions: late, Messages: rates.Messages,
+		IsRecovering: d.lag.State == lag.CatchingUp}, d.withUsualLag(text))
 	return true
 }
 

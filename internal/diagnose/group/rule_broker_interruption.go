@@ -58,7 +58,8 @@ func (d *diagnosis) checkBrokerInterruption() {
 			}
 		}
 		if led := d.partitionsWhere(func(p *lag.PartitionLag) bool { return usuallyLeads(d.Topics, p.Partition, s.Broker) }); led != nil {
-			d.addLazily(engine.Finding{Severity: engine.Info, Confidence: rebalance.Likely}, func() findingText { return d.describeInterruption(s, led, peak) })
+			d.addLazily(engine.Finding{Severity: engine.Info, Confidence: rebalance.Likely},
+				func() findingText { return d.describeInterruption(s, led, peak) })
 			return
 		}
 	}

@@ -54,7 +54,8 @@ func (d *diagnosis) checkConnectConfigMismatch() {
 	}
 	pair := []*groups.Member{behind, ahead}
 	ids, _ := describeMembers(pair)
-	f := engine.Finding{Severity: engine.Warning, Confidence: rebalance.Likely, Members: ids, Since: d.rebalances[fruitless-1].StartedAt, SinceIsBound: true}
+	f := engine.Finding{Severity: engine.Warning, Confidence: rebalance.Likely, Members: ids, Since: d.rebalances[fruitless-1].StartedAt,
+		SinceIsBound: true}
 	d.add(f, findingText{
 		Summary: "the workers of " + humanize.Name(d.ID) + " keep rebalancing, probably because they read different config topics",
 		Evidence: fmt.Sprintf("Worker %s is at config offset %d, and %s at %d.",

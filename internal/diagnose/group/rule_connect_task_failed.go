@@ -119,7 +119,8 @@ func (d *diagnosis) inferredFailure(name string) (f engine.Finding, text finding
 		return f, text
 	}
 	slices.Sort(missing)
-	return engine.Finding{Severity: engine.Warning, Confidence: rebalance.Likely, Since: since, SinceIsBound: d.lastLeave() == 0, Persists: true}, findingText{
+	return engine.Finding{Severity: engine.Warning, Confidence: rebalance.Likely, Since: since, SinceIsBound: d.lastLeave() == 0,
+		Persists: true}, findingText{
 		Summary: describeTasks(missing) + " of connector " + humanize.Name(name) + " should be running, but " +
 			map[bool]string{true: "has", false: "have"}[len(missing) == 1] + " no consumer",
 		Evidence: "The workers in group " + humanize.Name(deployed.workers.ID) + " have assigned " + humanize.Count(len(deployed.tasks), "task") +

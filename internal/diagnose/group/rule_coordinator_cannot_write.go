@@ -10,7 +10,7 @@ import (
 
 var _ = define(rule{
 	Kind: "coordinatorCannotWrite", Place: inCluster, Rank: 15, Problem: engine.ProgressProblem,
-	Needs: engine.Metadata, Overlaps: engine.Cluster,
+	Needs: engine.Metadata, IsOutageEffect: true,
 	Supersedes: append([]engine.Kind{"rebalanceWaiting", "commitsStopped"}, missingCommits...),
 	Was:        "had a coordinator that could not write{for}",
 	Check:      (*diagnosis).checkCoordinatorCannotWrite,

@@ -9,7 +9,7 @@ import (
 
 var _ = define(rule{
 	Kind: "coordinatorUnavailable", Place: inCluster, Rank: 10, Problem: engine.ProgressProblem,
-	Needs: engine.Metadata, Overlaps: engine.Cluster,
+	Needs: engine.Metadata, IsOutageEffect: true,
 	Supersedes: stalls,
 	Was:        "had no coordinator{for}",
 	Check:      (*diagnosis).checkCoordinatorUnavailable,

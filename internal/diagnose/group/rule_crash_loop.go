@@ -88,7 +88,8 @@ func (d *diagnosis) checkCrashLoop() {
 			loop.HasBacklog = loop.HasBacklog || u.DeliveredAt > 0 && u.DeliveredAt <= since[0].at
 		}
 	}
-	if f.Partitions = looping.Sorted(); looping == nil {
+	f.Partitions = looping.Sorted()
+	if looping == nil {
 		return
 	}
 	if loop.HasBacklog {

@@ -45,7 +45,8 @@ func (d *diagnosis) checkFetchesFail() {
 	}
 	if failing != nil {
 		failure := fetchFailure("", last)
-		d.add(engine.Finding{Severity: engine.Info, Confidence: rebalance.Likely, Partitions: failing.Sorted(), Since: last.Since, SinceIsBound: true}, findingText{
+		d.add(engine.Finding{Severity: engine.Info, Confidence: rebalance.Likely, Partitions: failing.Sorted(), Since: last.Since,
+			SinceIsBound: true}, findingText{
 			Summary:  humanize.Name(d.ID) + " may be unable to consume " + engine.SomePartitions(failing) + ", because the leader fails fetches there",
 			Evidence: failure.Text, Detail: failure.Detail, Remedy: "Read the exception in that broker's log.",
 		})

@@ -84,10 +84,10 @@ func (d *diagnosis) checkNoConsumers() {
 		s.messages = measure.AtLeast(s.messages.Least())
 	}
 	text := describeNoConsumers(d.ID, s.messages, s.lasted, d.isSimple())
-	retire := engine.Offer(engine.Step{"Only if the application has been retired, add a group rule with ignore: true to keep its offsets, or delete the group.",
-		d.commandGroup().Delete()},
+	retire := engine.Offer(engine.Step{Text: "Only if the application has been retired, add a group rule with ignore: true to keep its offsets, or delete the group.",
+		Command: d.commandGroup().Delete()},
 		// During an outage, a pasted deletion would lose the offsets that recovery needs.
-		engine.Precondition{d.lag.Dormant && f.Severity != engine.Critical, "Only if the application has been retired, add a group rule with ignore: true."})
+		engine.OnlyIf(d.lag.Dormant && f.Severity != engine.Critical, "Only if the application has been retired, add a group rule with ignore: true."))
 	text.Remedy, text.Command = retire.Text, retire.Command
 	if 0 < e.Due && e.Due < d.lag.At {
 		text.Summary, text.Headline = describeMissedRun(d.ID, e.Due, s.messages), ""

@@ -53,8 +53,9 @@ func (d *diagnosis) adviseOnRemainingMessages(e *groups.OffsetEvent) string {
 	name := humanize.Partition(e.Topic, e.Partition)
 	p := d.measuredLog(lag.Partition{Topic: e.Topic, Number: e.Partition})
 	// If the log still has the discarded offset, the earliest offset is before messages that were consumed.
-	return engine.Offer(engine.Step{Text: "To read those that remain, stop the group and reset " + name + " to the earliest offset, which also repeats " +
+	return engine.Offer(engine.Step{Text: "To read those that remain, stop the group and reset " + name +
+		" to the earliest offset, which also repeats " +
 		"the later messages."},
-		engine.Precondition{p != nil && e.From < p.Start, "Check with kafka-get-offsets.sh which of them " + name + " still has."},
-		engine.Precondition{IsShown: p != nil && p.Start < e.To}).Text
+		engine.OnlyIf(p != nil && e.From < p.Start, "Check with kafka-get-offsets.sh which of them "+name+" still has."),
+		engine.OnlyIf(p != nil && p.Start < e.To, "")).Text
 }

@@ -51,7 +51,7 @@ func (d *diagnosis) checkOffsetsJumped() {
 	}
 	j := largest.Jump
 	f := engine.Finding{Severity: engine.Info, Confidence: rebalance.Likely, Since: j.At, Until: j.At, Rule: d.Rule}
-	if d.inquire(&f).wasQuotaRaised(period{j.At - engine.LateCommitLimit, j.At}) {
+	if d.inquire(&f).wasQuotaRaised(period{From: j.At - engine.LateCommitLimit, Until: j.At}) {
 		return
 	}
 	text := describeJump(d.ID, largest.Partition, j)
@@ -65,7 +65,7 @@ func (d *diagnosis) checkOffsetsJumped() {
 	// A consumer whose bottleneck has gone stays fast.
 	isSlowAgain := isWorkingOff(largest) && largest.ReadRate > 0 && float64(j.To-j.From)/largest.ReadRate*second >= minute
 	followsRebalance := slices.ContainsFunc(d.rebalances, func(r *rebalance.Rebalance) bool {
-		return period{r.StartedAt, r.StartedAt + lateCommit}.Has(j.At)
+		return period{From: r.StartedAt, Until: r.StartedAt + lateCommit}.Has(j.At)
 	})
 	if f.Severity == engine.Info && isSlowAgain && followsRebalance {
 		f.Severity, f.Partitions, f.Place = engine.Critical, partitions{largest.Topic: {largest.Number}}, inApplication
@@ -81,8 +81,8 @@ func (d *diagnosis) checkOffsetsJumped() {
 	}
 	text.Remedy = engine.Offer(engine.Step{Text: fmt.Sprintf("If that was not intended, stop the group and reset the partition to offset %d, which also "+
 		"repeats the later messages.", j.From)},
-		engine.Precondition{hasMoved, fmt.Sprintf("Search the client's log for an offset reset or a seek, or check whether the messages from "+
-			"offset %d on were processed.", j.From)},
+		engine.OnlyIf(hasMoved, fmt.Sprintf("Search the client's log for an offset reset or a seek, or check whether the messages from "+
+			"offset %d on were processed.", j.From)),
 		d.isInLog(largest.Partition, j.From)).Text
 	d.add(f, text)
 }

@@ -111,7 +111,7 @@ func (d *diagnosis) mayBeLateCommit(e *groups.OffsetEvent) bool {
 	if e.HadMembers || isPolled(e) {
 		return false
 	}
-	wasEvicted, before := d.wasLastMemberEvicted(e), period{e.First - stormWindow, e.First}
+	wasEvicted, before := d.wasLastMemberEvicted(e), period{From: e.First - stormWindow, Until: e.First}
 	for _, left := range rebalance.Departures(d.rebalances) {
 		wasEvicted = wasEvicted || before.Has(left.At) && polledLate(left)
 	}

@@ -7,7 +7,7 @@ import (
 
 var _ = define(rule{
 	Kind: "partitionsOffline", Place: inCluster, Rank: 20, Problem: engine.ProgressProblem,
-	Needs: engine.State | engine.Metadata, Overlaps: engine.Cluster,
+	Needs: engine.State | engine.Metadata, IsOutageEffect: true,
 	Supersedes: append([]engine.Kind{"commitsOneShort"}, missingCommits...),
 	Was:        "could not consume partitions without a leader{for}",
 	Check:      (*diagnosis).checkPartitionsOffline,

@@ -8,9 +8,12 @@ import (
 	"slices"
 )
 
+// RebalanceStorm is the kind of the findings about rebalances that an episode also describes.
+const RebalanceStorm engine.Kind = "rebalanceStorm"
+
 var _ = define(rule{
-	Kind: "rebalanceStorm", Rank: 250, Problem: engine.StabilityProblem, LooksBack: true, Symptom: rebalancing,
-	Needs: engine.State, Overlaps: engine.PastRebalances,
+	Kind: RebalanceStorm, Rank: 250, Problem: engine.StabilityProblem, LooksBack: true, Symptom: rebalancing,
+	Needs: engine.State,
 	Was:   "was in a rebalance storm{for}",
 	Check: (*diagnosis).checkRebalanceStorm,
 	Manual: engine.Manual{

@@ -14,9 +14,12 @@ import (
 	"strings"
 )
 
+// RebalanceWaiting is the kind of the findings about the rebalance in progress.
+const RebalanceWaiting engine.Kind = "rebalanceWaiting"
+
 var _ = define(rule{
-	Kind: "rebalanceWaiting", Rank: 50, Problem: engine.ProgressProblem, Symptom: rebalancing,
-	Needs: engine.Members | engine.AnyBacklog, Overlaps: engine.OpenRebalance,
+	Kind: RebalanceWaiting, Rank: 50, Problem: engine.ProgressProblem, Symptom: rebalancing,
+	Needs: engine.Members | engine.AnyBacklog,
 	Was:   "could not finish rebalancing{for}",
 	Check: (*diagnosis).checkRebalanceWaiting,
 	Manual: engine.Manual{
@@ -127,7 +130,8 @@ func (d *diagnosis) checkRevocation() {
 		if d.rebalances[0].Polled != nil {
 			elapsed = measure.AtLeast(d.Now - since)
 		}
-		d.add(engine.Finding{Severity: engine.Warning, Members: ids, Since: since, SinceIsBound: !elapsed.IsExact(), IsRoutine: elapsed.IsBelow(d.expulsionTime())},
+		d.add(engine.Finding{Severity: engine.Warning, Members: ids, Since: since, SinceIsBound: !elapsed.IsExact(),
+			IsRoutine: elapsed.IsBelow(d.expulsionTime())},
 			describeRevocationPending(d.ID, elapsed, members, blocking[0].RebalanceTimeoutMs))
 	}
 }

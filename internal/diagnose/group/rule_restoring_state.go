@@ -88,7 +88,8 @@ func (r *restoration) allowance() int64 {
 }
 
 func (r *restoration) describeMove() string {
-	return "The tasks moved " + engine.Ago(r.movedAt) + " to " + engine.SomeMembers(r.owners) + ", which has another process ID than their previous owner."
+	return "The tasks moved " + engine.Ago(r.movedAt) + " to " + engine.SomeMembers(r.owners) +
+		", which has another process ID than their previous owner."
 }
 
 func (r *restoration) describeSize() string {

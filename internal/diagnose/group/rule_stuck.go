@@ -49,7 +49,8 @@ func (d *diagnosis) checkStuck() {
 	f := d.judge(&s, recommits || len(d.rebalances) > 0 && d.rebalances[0].Open())
 	d.escalateIfBlocked(&f, &s)
 	// A group gets time after each return, which must not excuse members that keep dropping out because they are too slow.
-	if f.Members = ids; f.Severity == engine.Info && d.objective() == 0 && s.lasted.Reaches(stallWarning) && d.probeCause(f, false) == "slowProcessing" {
+	f.Members = ids
+	if f.Severity == engine.Info && d.objective() == 0 && s.lasted.Reaches(stallWarning) && d.probeCause(f, false) == "slowProcessing" {
 		f.Severity, f.Grace = engine.Warning, stallWarning
 	}
 	d.addLazily(f, func() findingText {

@@ -130,8 +130,9 @@ func (d *diagnosis) checkTopicUnsubscribed() {
 		text := describeTopicUnsubscribed(d.ID, drop, s.messages, s.lasted)
 		// During an outage, a pasted deletion would lose the offsets that recovery needs.
 		looksRetired := drop.at > 0 && !drop.isLost || s.overdueBy >= baseline.FadeAfter
-		retire := engine.Offer(engine.Step{"Only if the topic has been retired, delete its offsets.", d.commandGroup().DeleteOffsets(drop.name)},
-			engine.Precondition{IsShown: looksRetired})
+		retire := engine.Offer(engine.Step{Text: "Only if the topic has been retired, delete its offsets.", Command: d.commandGroup().
+			DeleteOffsets(drop.name)},
+			engine.OnlyIf(looksRetired, ""))
 		text.Remedy, text.Command = engine.JoinSentences(checkListener, retire.Text), retire.Command
 		f.Why.Add(shortanswer.Why, shortanswer.Essential, text.Evidence)
 		f.Next = checkListener
@@ -145,7 +146,8 @@ const checkListener = "Check that the topic's listener is running."
 // describeTopicUnsubscribed describes a dropped topic in which messages have waited for the given time.
 func describeTopicUnsubscribed(group string, drop droppedTopic, messages, lasted measure.Value) findingText {
 	d := findingText{
-		Headline: humanize.Name(group) + " has not consumed " + humanize.Name(drop.name) + " for " + engine.Roughly(lasted) + ", and no member subscribes to it",
+		Headline: humanize.Name(group) + " has not consumed " + humanize.Name(drop.name) + " for " + engine.Roughly(lasted) +
+			", and no member subscribes to it",
 		Summary: fmt.Sprintf("No member of %s subscribes to %s any longer, and %s waiting, the oldest for at least %s",
 			humanize.Name(group), humanize.Name(drop.name), messages.Plural("message is", "messages are"), humanize.Seconds(lasted.Least())),
 	}

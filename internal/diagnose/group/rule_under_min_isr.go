@@ -7,7 +7,7 @@ import (
 
 var _ = define(rule{
 	Kind: "underMinIsr", Place: inCluster, Rank: 30, Problem: engine.ProgressProblem,
-	Needs: engine.State | engine.Metadata, Overlaps: engine.Cluster,
+	Needs: engine.State | engine.Metadata, IsOutageEffect: true,
 	Was:   "had partitions below min.insync.replicas{for}",
 	Check: (*diagnosis).checkUnderMinISR,
 	Manual: engine.Manual{

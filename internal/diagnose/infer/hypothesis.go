@@ -32,8 +32,8 @@ type Hypothesis struct {
 	ShowsAs []string
 	// InPods is set if the consumers' pods can show the cause, whatever the symptom. They are like Event, and also override Only.
 	InPods bool
-	// OnlyStopped is set if the cause says no more than that a process has stopped, so that the pods can say why.
-	OnlyStopped bool
+	// IsVague is set if the cause says no more than that a process has stopped, so that the pods can say why.
+	IsVague bool
 	// Blocks is set if the cause is a recorded change that stops a group until someone undoes it, so that waiting is pointless.
 	Blocks bool
 

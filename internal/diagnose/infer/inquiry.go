@@ -57,7 +57,7 @@ func (q *Inquiry) Ask(about *Question) Fact {
 		return f
 	}
 	f = about.answer(q.asker)
-	f.Source, f.Covers = about.source, cmp.Or(f.Covers, engine.Period{q.Onset.From, q.facts.Now})
+	f.Source, f.Covers = about.source, cmp.Or(f.Covers, engine.Period{From: q.Onset.From, Until: q.facts.Now})
 	switch gap := q.gapIn(f.Source, f.Covers); {
 	case f.Is != False:
 	case gap != "":

@@ -112,7 +112,7 @@ func YieldToApplicationEvidence(all []Judgment) {
 
 // explains reports whether another cause that the application's log supports is only the way in which this cause shows there.
 func (j *Judgment) explains(logged *Judgment) bool {
-	return logged.isOnlyEffect && !j.OnlyStopped || logged.Pods == nil && slices.Contains(j.ShowsAs, logged.Name)
+	return logged.isOnlyEffect && !j.IsVague || logged.Pods == nil && slices.Contains(j.ShowsAs, logged.Name)
 }
 
 func (q *Inquiry) isCandidate(h *Hypothesis) bool {
@@ -138,7 +138,7 @@ func Rank(all []Judgment, compareUndecided func(a, b Judgment) int) {
 }
 
 // depth orders causes that can result from each other: faults outside the application, then the errors that it names, then the rest.
-// The state of a pod can result from any of these, but says more than a cause that is OnlyStopped. withPods is set if the pods show a cause.
+// The state of a pod can result from any of these, but says more than a cause that is IsVague. withPods is set if the pods show a cause.
 func (j *Judgment) depth(withPods bool) int {
 	switch {
 	case j.Verdict == rootcause.RuledOut:
@@ -151,7 +151,7 @@ func (j *Judgment) depth(withPods bool) int {
 		return 5
 	case j.Pods != nil:
 		return 3
-	case j.OnlyStopped && withPods:
+	case j.IsVague && withPods:
 		return 4
 	case j.IsRoot:
 		return 1
@@ -181,7 +181,8 @@ func (q *Inquiry) JudgeHypothesis(h *Hypothesis) Judgment {
 	isPossible, report := true, q.ReportOf(h)
 	for _, required := range h.Requires {
 		f := q.Ask(required)
-		if isPossible = isPossible && f.Is == True; f.Is == False {
+		isPossible = isPossible && f.Is == True
+		if f.Is == False {
 			return Judgment{Hypothesis: h, Fact: f, Verdict: rootcause.RuledOut}
 		}
 	}
@@ -229,8 +230,10 @@ func (q *Inquiry) JudgeHypothesis(h *Hypothesis) Judgment {
 			j.Fact, j.Fit = f, reportedWithDoubt
 		case f.IsHint && j.Fit < PointedTo:
 			j.Fact, j.Fit = f, PointedTo
-		case asked == h.Scope && f.Is != Undetermined:
-			j.Fact, j.Fit = f, map[Truth]int{True: inScope, False: contrary}[f.Is]
+		case asked == h.Scope && f.Is == True:
+			j.Fact, j.Fit = f, inScope
+		case asked == h.Scope && f.Is == False:
+			j.Fact, j.Fit = f, contrary
 		case f.IsPlausible && j.Fit == Neutral:
 			j.Fact, j.Fit = f, inScope
 		case f.isDoubtful && j.Fit == Neutral:
@@ -274,7 +277,8 @@ const maxSuspects = 3
 func Suspects(all []Judgment, place rootcause.Place) (named []Judgment) {
 	for _, j := range all {
 		isPlausible := j.HasLed || j.Fit > Neutral || j.Fit == Neutral && j.Frequency > Rare
-		isElsewhere := (j.Place == rootcause.InCluster || j.Place == rootcause.InTraffic) && (place == rootcause.InApplication || place == rootcause.InApplicationOrNetwork)
+		isElsewhere := (j.Place == rootcause.InCluster || j.Place == rootcause.InTraffic) &&
+			(place == rootcause.InApplication || place == rootcause.InApplicationOrNetwork)
 		isUndecided := Leader(all) == nil && j.Verdict == rootcause.CannotTell
 		if isUndecided && isPlausible && !isElsewhere && len(named) < maxSuspects {
 			named = append(named, j)

@@ -63,7 +63,7 @@ func (c *Checker) Check(name string) engine.Result {
 	rules.Run(d, &d.Diagnosis, d.ClusterInputs(c.cluster.Health))
 	d.FindCauses(nil) // the rules about topics name their own causes
 	for i := range d.Findings {
-		if f := &d.Findings[i]; f.Rule.Overlaps == engine.Cluster && !d.SkipsCauses {
+		if f := &d.Findings[i]; f.Rule.IsOutageEffect && !d.SkipsCauses {
 			f.Link(c.cluster.Causes.Of(d.Topics, f.Partitions, f.Severity), "")
 		}
 	}
@@ -117,7 +117,7 @@ func (d *diagnosis) observation() incident.Observation {
 	}
 	timing := func(f *engine.Finding) (opensAfter, pending int64) { return f.OpensAfter(), f.Pending }
 	for i := range d.Findings {
-		if f := &d.Findings[i]; f.Rule.Overlaps != engine.Cluster { // the incident of its brokers has that
+		if f := &d.Findings[i]; !f.Rule.IsOutageEffect { // the incident of its brokers has that
 			o.Symptoms = append(o.Symptoms, f.Symptom(timing))
 		}
 	}

@@ -215,7 +215,7 @@ func (d *diagnosis) writeRevokedBy(c engine.Change, topic string) *writeCause {
 	if lost < 0 {
 		return nil
 	}
-	needed := engine.Permission{aclset.Write, aclset.Topic, topic}
+	needed := engine.Permission{Operation: aclset.Write, Kind: aclset.Topic, Name: topic}
 	cause := &writeCause{name: writeDenied}
 	cause.clause, cause.fix, cause.command = engine.DescribeLoss(needed, c, principal, "producers")
 	if denial := d.refusedWrites(topic, c.At-skewOfLogs); denial != nil && denial.name == writeDenied {
@@ -396,7 +396,7 @@ func (d *diagnosis) refusedWrites(topic string, since int64) *writeCause {
 
 // lastDeletedWriter returns a sentence about the latest deleted credential of a user that may write the topic, or "".
 func (d *diagnosis) lastDeletedWriter(topic string, before int64) string {
-	for _, c := range d.changesAffecting(topic, engine.Period{before - engine.DormantChange, before}) {
+	for _, c := range d.changesAffecting(topic, engine.Period{From: before - engine.DormantChange, Until: before}) {
 		if c.Kind != delta.CredentialChanged {
 			continue
 		}

@@ -113,7 +113,7 @@ func (d *diagnosis) judgeTraffic(s *traffic.Status) *trafficProblem {
 	}
 	p.dueAt = p.since + max(baseline.MinSilence, s.LongestPause)
 	if s.CutUntil != 0 {
-		p.cause = d.findWriteCause(s, engine.Period{s.CutFrom, s.CutUntil}, topicSilent)
+		p.cause = d.findWriteCause(s, engine.Period{From: s.CutFrom, Until: s.CutUntil}, topicSilent)
 	} else if s.EarlyCutUntil != 0 {
 		d.judgeEarlySilence(&p)
 	}
@@ -140,7 +140,7 @@ func (d *diagnosis) judgeTraffic(s *traffic.Status) *trafficProblem {
 // judgeEarlySilence gives a short silence its cause if an ACL change has left the topic without a writer. Any other change may concern
 // an unused principal or setting, and coincide with a frozen follower or a restart of the producers.
 func (d *diagnosis) judgeEarlySilence(p *trafficProblem) {
-	cause := d.findWriteCause(p.Status, engine.Period{p.EarlyCutFrom, p.EarlyCutUntil}, topicSilent)
+	cause := d.findWriteCause(p.Status, engine.Period{From: p.EarlyCutFrom, Until: p.EarlyCutUntil}, topicSilent)
 	if cause == nil || !cause.deniesAll {
 		return
 	}
@@ -161,7 +161,7 @@ func (d *diagnosis) judgeShift(p *trafficProblem) bool {
 	switch shift.Kind {
 	case baseline.Dropped:
 		p.kind = trafficDropped
-		p.cause = d.findWriteCause(p.Status, engine.Period{shift.From, shift.Until}, trafficDropped)
+		p.cause = d.findWriteCause(p.Status, engine.Period{From: shift.From, Until: shift.Until}, trafficDropped)
 		isFallingSilent := p.Rate == 0 || p.CutUntil != 0
 		return shift.Lasts() || !isFallingSilent && p.cause != nil && p.cause.isRecorded
 	case baseline.Surged:

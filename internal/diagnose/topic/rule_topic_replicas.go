@@ -8,7 +8,7 @@ import (
 
 var _ = define(rule{
 	Kind: "topicReplicasMissing", Place: rootcause.InCluster, Rank: 120,
-	Needs: engine.Health, Overlaps: engine.Cluster, Was: "lacked replicas{for}",
+	Needs: engine.Health, IsOutageEffect: true, Was: "lacked replicas{for}",
 	Check: (*diagnosis).checkTopicReplicas,
 	Manual: engine.Manual{
 		Meaning: "A topic has under-replicated partitions. This is critical if one is offline or below `min.insync.replicas`.",
@@ -25,7 +25,8 @@ func (d *diagnosis) checkTopicReplicas() {
 			affected := engine.Partitions{name: numbers}
 			f := engine.Finding{Severity: severity, Partitions: affected}
 			d.Add(f, wording.Diagnosis{
-				Summary: engine.SomePartitions(affected) + " " + engine.IsOrAre(len(numbers)) + " " + state, Impact: effect, Remedy: engine.CheckMissingReplicas,
+				Summary: engine.SomePartitions(affected) + " " + engine.IsOrAre(len(numbers)) + " " + state, Impact: effect,
+				Remedy: engine.CheckMissingReplicas,
 			})
 		}
 	}

@@ -119,7 +119,8 @@ func (d *diagnosis) checkTrafficSurged() {
 		d.addTrafficFinding(p, engine.Finding{SinceIsBound: true}, wording.Diagnosis{
 			Summary: p.subjectWith("has", "have") + " had a surge of traffic for " + p.describeLasted(),
 			Impact: fmt.Sprintf("%s gets %s messages per second. The highest rate in the last %s was about %s.", p.pronoun(),
-				wording.Rate(p.Rate), humanize.Millis(engine.RoundForecast(min(p.since-p.WatchedSince, 7*24*hour))), wording.Rate(float64(p.Shift.Usual))),
+				wording.Rate(p.Rate), humanize.Millis(engine.RoundForecast(min(p.since-p.WatchedSince, 7*24*hour))),
+				wording.Rate(float64(p.Shift.Usual))),
 			Remedy: "Unless it is a planned backfill, look for a loop or a retry storm in its producers. Watch the disks and its consumers' lag.",
 		})
 	}
@@ -141,7 +142,8 @@ func (d *diagnosis) checkPartitionsIdle() {
 	text := wording.Diagnosis{
 		Summary: p.subjectWith("has", "have") + " received messages in only some partitions for " + p.describeLasted(),
 		Impact: fmt.Sprintf("%s gets %s in %d of its %d partitions (%s), instead of %d or more.", p.pronoun(),
-			wording.MessageRate(p.Rate), len(written), topic.NumPartitions(), engine.SomePartitions(engine.Partitions{p.Topic: written}), int(p.Shift.Usual)),
+			wording.MessageRate(p.Rate), len(written), topic.NumPartitions(), engine.SomePartitions(engine.Partitions{p.Topic: written}),
+			int(p.Shift.Usual)),
 		Remedy: "Check whether a release has changed its producers' keys or partitioner. More consumers would not help.",
 	}
 	idleLeaders, workingLeaders := d.leadersOf(p.Topic, p.Idle), d.leadersOf(p.Topic, written)

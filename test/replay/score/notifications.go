@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/diagnose"
-	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -56,7 +55,7 @@ func (j *judge) isOutsideFault(at time.Time) bool {
 
 // checkPages finds the time to page, and false, late and missed pages.
 func (j *judge) checkPages() {
-	isClusterFault := slices.ContainsFunc(j.Causes, func(term string) bool { return diagnose.Kind(term).Overlaps() == engine.Cluster })
+	isClusterFault := slices.ContainsFunc(j.Causes, func(term string) bool { return diagnose.Kind(term).IsOutageEffect() })
 	for _, n := range slices.SortedStableFunc(slices.Values(slices.Concat(j.notifications, j.mentions)), byTime) {
 		concernsGroup := n.Group != "" || isClusterFault
 		switch {

@@ -32,4 +32,7 @@
 //   - A member exists once its metadata (record types 5, 10, 19) or its current assignment (8, 14, 22) has been seen.
 //     A target assignment (7, 13, 21) alone is not enough.
 //   - A Member that has been exposed to a caller is copied on write, which makes Freeze cheap.
+//
+// A classic group's record keeps the client ID and host of the first consumer with a group.instance.id, even after that consumer is
+// replaced.
 package groups

@@ -28,6 +28,31 @@
 //	panics.go                     rollback and quarantine after a panic
 //	model.go                      store rows of the hash model
 //	state.go                      the writer's state, which ties the parts together
+//
+// # Clocks
+//
+// If a coordinator's clock is off by a minute or more, its records are re-timestamped with the controllers' clock on arrival.
+// The skew can only be measured for records that are read as they are written. A stalled high watermark also delays records,
+// so a clock counts as behind only if its timestamps jump backward, or if old records keep arriving at a steady pace. A nearly
+// constant delay is therefore mistaken for skew.
+//
+// # Backfill
+//
+// Every 30 s, a sidecar sends each peer that shares an offsets partition with it the offset and rebalance.Detail of the
+// rebalances that it holds. The peer responds with the ended rebalances that are missing or worse, in pages of 1 MiB and in
+// the store's encoding. Copies join the group's own rebalances, so the limits, the store and all readers treat them alike, but
+// they bypass the callbacks that export and count rebalances. The last page also has the incidents that have changed, and the
+// baselines and past lag if the peer has learned for longer.
+//
+// A partition's history is complete since its last compaction gap. After a full exchange with a peer that has read past that
+// gap, the sidecar inherits the peer's time instead. Each request also says how far the sender has exported. Peers keep that
+// time in memory and return it, so a sidecar that has lost its store does not export what it rereads.
+//
+// # When the store fails
+//
+// After the store has stopped persisting, its rows lag behind memory, or its rebalance and hash rows are ahead of its group
+// rows. Partitions roll back to the stored state, and their groups are shown as they were until the partition is caught up
+// again.
 package pipeline
 
 import (

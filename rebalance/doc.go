@@ -9,7 +9,8 @@
 // previous evaluation that reproduces the stored hash, either alone or mixed with older hashes of individual topics,
 // because the coordinator caches hashes per topic. The difference between the two images is the cause. If a different
 // event made the coordinator recompute the hash, that event is the trigger. A record written after the bump is reported
-// as the trigger only if the logs prove that their clocks differ.
+// as the trigger only if the logs prove that their clocks differ. A broker applies a metadata batch atomically, so a trigger
+// can have a lower offset than its cause.
 //
 // # The two logs
 //

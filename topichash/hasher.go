@@ -4,6 +4,14 @@
 // There are two schemes. Kafka is what brokers compute since 4.1, and KIP is what the text of KIP-1101 specifies. A
 // topic's hash covers its ID, name and partition count, and the sorted replica racks of each partition. It does not
 // cover leaders, ISRs, ELRs, epochs, directories, configs or replica order. README.md specifies the byte layout.
+//
+// A topic's hash uses the broker racks from the time when it was computed, and a changed registration does not evict it. A
+// coordinator may therefore hold today's topic with yesterday's racks, so this package tracks topics and racks separately. A new
+// leader epoch on a partition of __consumer_offsets means a new coordinator only if the leader changed, because the same leader
+// keeps its cache. A stored hash of 0 means no hash: the group's topics do not exist, or Kafka 4.0 wrote the record.
+//
+// Neither log records heartbeats. The verdict pending therefore becomes stale by elapsed time alone, counted up to when the
+// group's partition was last caught up.
 package topichash
 
 import (

@@ -1,6 +1,10 @@
 // Package loader is the only writer of the metadata image. It turns committed batches and snapshots into deltas, honors
 // KIP-866 transactions, and passes each new image to its publishers in a fixed order
 // (org.apache.kafka.image.loader.MetadataLoader and MetadataBatchLoader).
+//
+// An open metadata transaction (KIP-866) holds back the image, and with it the restart position. The first batch after a restart
+// may therefore start before the image's offset, and the loader skips the records that it already has. A migration from ZooKeeper
+// creates every topic in one transaction. Like a snapshot, that restarts the history (delta.Delta.RestartsHistory).
 package loader
 
 import (

@@ -3,6 +3,14 @@
 // docs/incidents.md describes the behavior.
 //
 // The package reads no clock and does no I/O. Times are Unix milliseconds, and durations are milliseconds.
+//
+// A group's owner diagnoses it periodically, and feeds the result to the Log. Alerts are derived in the same pass. An incident
+// keeps an account of each explanation, and shows the best one. A finding whose evidence has only faded continues the account of
+// its earlier cause (Symptom.YieldsTo).
+//
+// Incidents have no common identity across sidecars, so backfill and the API merge the records that share a problem and overlap
+// in time. Every sidecar with current metadata records the incidents of the cluster and its brokers, so they outlive any one
+// sidecar. Only the sidecar that reports the cluster sends them.
 package incident
 
 import (

@@ -1,6 +1,10 @@
 // Package notify delivers alerts to Alertmanager and to a webhook. Its caller decides what is wrong. This package decides
 // when an alert fires and resolves, and remembers that across restarts. docs/notifications.md describes the behavior
 // and the formats.
+//
+// The sidecars of a partition's replicas pull each other's records of what has been delivered (handover.go). So do the sidecars
+// with the lowest broker IDs. A group's owner, or the sidecar that reports the cluster, continues the alerts that it finds there,
+// and only that sidecar resolves them. Nothing is pushed, so no client can suppress a page.
 package notify
 
 import (

@@ -59,7 +59,7 @@ func (s *Sidecar) networkOf(access *kafkaclient.Access, budget *kafkaclient.Budg
 	return n
 }
 
-// The readings is exchanged every readingsInterval, and more often while something is wrong.
+// The readings are exchanged every readingsInterval, and more often while something is wrong.
 const (
 	readingsInterval       = 15 * time.Second
 	urgentReadingsInterval = 5 * time.Second

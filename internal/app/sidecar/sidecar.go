@@ -3,6 +3,14 @@
 //
 // No Kafka, disk or network failure terminates a running sidecar. It continues with whatever still works, and reports
 // the problem on /readyz.
+//
+// The package implements every instance, including a standalone one. A one-shot query (look*.go) starts the same sources, and
+// drives the first lag measurements itself. For one group, package loadorder holds back the other partitions, which the view
+// reports as loading. With TLS and SCRAM, a connection takes six round trips, during which franz-go sends that broker nothing
+// else. The query therefore connects to all brokers concurrently, and previews the group from their responses.
+//
+// groups.rules and topics.rules are the only settings that change without a restart of the worker. A task polls the
+// configuration file, and swaps an immutable grouprules.List, which callers fetch for each use.
 package sidecar
 
 import (

@@ -1,4 +1,7 @@
 // Package runner implements the run command for both binaries, kraftside and kraftside-run.
+//
+// Nothing that it imports may execute a template or otherwise look up methods by name, which would keep the linker from
+// dropping unused methods from kraftside-run.
 package runner
 
 import (

@@ -2,6 +2,10 @@
 // runs only on the user's machine. docs/pods.md describes the links and the causes.
 //
 // Times are Unix milliseconds, and 0 is unknown. Text from Kubernetes is escaped where it enters a sentence.
+//
+// The command passes the affected pods' logs to package applog, and sends the pods to the instance as typed facts (podfacts). A
+// finding refers to pods by number and to its next step by kind, and the command adds the names and the kubectl command. For a
+// past incident, group.DiagnoseWithPods puts the earlier verdicts through the same order, place and harm check.
 package workload
 
 import (

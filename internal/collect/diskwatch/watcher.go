@@ -1,5 +1,9 @@
 // Package diskwatch reads how full the brokers' disks are, and publishes that with its forecast as readings. A sidecar reads its
 // broker's directories, which also works while the broker is down. Directories that are not mounted are read with DescribeLogDirs.
+//
+// The usage history stays in memory, on the instance that reads the disk. A forecast needs two estimates to agree: the trend of the
+// usage's peaks, and the topics' write rates up to their retention limits. The second needs the size of every topic, which is
+// expensive, so it runs only once the first shows a trend.
 package diskwatch
 
 import (

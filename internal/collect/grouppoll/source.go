@@ -17,6 +17,13 @@
 // It never sends FindCoordinator, which can make a broker create __consumer_offsets. A group's coordinator is the broker
 // that lists it. A group that is no longer listed is deleted only after a broker has confirmed in two consecutive polls
 // that it coordinates the group ID and has neither the group nor its offsets.
+//
+// A polled group's record holds the net effect of everything between two polls, so package rebalance derives likely causes
+// from it, but no pauses or durations. Facts that no record can express arrive with the partition's progress (pollreport),
+// and are not stored. store/FORMAT.md lists how polled records differ from real ones.
+//
+// No round waits for its slowest broker. A late response is applied in a later round, so commits count only up to when their
+// partition was read. Followers also poll share group offsets, so that the next owner has the stall and the baseline.
 package grouppoll
 
 import (

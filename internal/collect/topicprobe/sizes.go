@@ -1,5 +1,8 @@
 // Package topicprobe measures topics when a user lists them: the sizes of their logs, and the write rates that a one-shot query has had
 // no time to learn. Results are cached and requests are limited, so that repeated listings cannot load a broker.
+//
+// Sizes are read only for a request with measure=true. Each sidecar measures its own broker, and returns the result with its
+// subscriptions.
 package topicprobe
 
 import (

@@ -1,5 +1,8 @@
 // Package trafficwatch reads the high watermarks of all partitions, and passes them to a traffic.Registry. A standalone process
 // queries every leader. A sidecar reads only its own broker, and fetches the rest from its peers, so each broker has one reader.
+//
+// A topic's baseline learns only from a round that read all of its partitions. All sidecars therefore have similar baselines and the
+// same incidents, and a new one copies the baselines from a peer.
 package trafficwatch
 
 import (

@@ -1,5 +1,12 @@
-// Package authority decides which sidecar is authoritative when several respond to one question. ARCHITECTURE.md
-// describes the rule and where it applies.
+// Package authority decides which sidecar is authoritative when several respond to one question.
+//
+// Sidecars disagree during an outage. The sidecar of a dead broker, for example, may still consider that broker the coordinator of its
+// groups. There is no election, and no sidecar stores a role. ARCHITECTURE.md lists the authority for each question.
+//
+// Requests and responses between sidecars carry a Kraftside-Metadata header, with the sender's metadata offset and the leader and leader
+// epoch of each offsets partition. A peer that learns from it that a partition has moved serves that request from a view without the
+// partition (pipeline.View.Ceding). The queried sidecar then passes all claims to Decide, and ignores the groups of any sidecar that owns
+// none of the partitions it claimed.
 package authority
 
 import (

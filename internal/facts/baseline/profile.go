@@ -7,6 +7,10 @@
 // only in lag samples, so it is never learned from that log.
 //
 // The package reads no clock and does no I/O. Times are Unix milliseconds, and durations are milliseconds.
+//
+// The pipeline feeds a group's Profile its membership changes, and old commits while an offsets partition is loading. Live
+// commits come from the lag tracker, which knows how long their messages waited. From these, the profile derives an
+// Expectation: how long a stall may last.
 package baseline
 
 import "slices"

@@ -3,6 +3,13 @@
 // only timing distinguishes the reasons.
 //
 // Times are Unix milliseconds, and durations are milliseconds. A time of 0 is unknown.
+//
+// Explain takes the Evidence about one removal. It returns the reasons that nothing rules out, those whose deadline matches
+// the removal, and bounds on when the member stopped. Missing evidence rules nothing out. Episodes, advice and rules call it
+// again on stored rebalances. Commit times are not stored, so they pass it the earlier conclusion instead.
+//
+// A client is recognized by its member ID, or else its group.instance.id, its client ID and host, or its client ID alone.
+// Only the first two prove that it is the same client.
 package departure
 
 import (

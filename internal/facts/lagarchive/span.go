@@ -2,6 +2,9 @@
 // spans, and a group with many is coarsened, the more the older they are.
 //
 // The package reads no clock and does no I/O. Times are Unix milliseconds, and durations are milliseconds.
+//
+// The lag tracker archives a measurement only while its data is current, so a sidecar whose broker has an out-of-sync replica
+// archives nothing. The archive is small enough to stay in memory, so queries never read the store.
 package lagarchive
 
 import (

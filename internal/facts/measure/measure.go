@@ -2,6 +2,9 @@
 // for example, knows when it first saw a condition, but not when the condition began.
 //
 // A lower bound can prove that a threshold was reached, but only an upper bound can prove that it was not.
+//
+// A Value reaches the severity, the sentence and the JSON as exact, a bound or unknown. If neither bound decides, the condition
+// is reported as not checked.
 package measure
 
 import "github.com/kraftside/kraftside/internal/text/humanize"

@@ -1,8 +1,11 @@
 // Package readings holds what kraftside processes have read about brokers and controllers beyond the metadata, such as whether
-// they respond. A sidecar testifies mostly about its own broker, and a standalone process about all of them.
+// they respond. A sidecar mostly reads its own broker, and a standalone process all of them.
 //
-// Sidecars of different releases exchange reports as JSON, so a field is never renamed. Nothing here is stored. Times are Unix
-// milliseconds.
+// The sidecars that may report the cluster collect every peer's report, and the others fetch the collection from one of those. If a
+// broker's listener is the root cause of a stall, the group's owner adds that to its report, because the sidecar that sends the broker's
+// alerts may not follow the group.
+//
+// Nothing here is stored. Times are Unix milliseconds.
 package readings
 
 import (

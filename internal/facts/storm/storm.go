@@ -4,6 +4,9 @@
 //
 // A job that is as large as a storm is reported until it has recurred. A loop that deletes its topics as fast as it creates them is
 // not a storm, because nothing accumulates.
+//
+// The writer does the counting, and stores the counts with the image. While producer IDs surge, package stormwatch reads the newest
+// batch headers to find the topics that the producers write to.
 package storm
 
 import (

@@ -4,6 +4,11 @@
 // A file holds streams, one per process. A stream's lines are folded into entries, and similar errors into clusters. Every entry
 // also counts toward its template. Times are kept as they are written until all input is read, because the zone is only known then. They
 // are Unix milliseconds.
+//
+// explain queries the group, reads the files for its members and stalled offsets, and queries it again with the facts. They
+// answer a hypothesis's Reported question, for that request only. A finding returns the number of the event that it rests on, and
+// the command adds the quote. Package unwrap first turns archives, exports and prefixed text into the application's own lines,
+// oldest first, so this package knows only that form.
 package applog
 
 import (

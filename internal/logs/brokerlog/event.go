@@ -7,6 +7,12 @@
 //
 // One 2 GHz core reads 150 to 200 MB/s of a typical server.log, 55 to 100 MB/s of coordinator lines or denials, and 20 to
 // 40 MB/s of JSON (two runs of BenchmarkRead in package serverlog).
+//
+// Events are never stored. rebalance.WithLog applies them to copies of a group's rebalances when a query reads them, so backfill
+// and rebalance traces never see them (invariant 9). Causes and informational findings may use them, but no severity depends on
+// them, so a forged line cannot page. The events that explain --broker-log posts join only that request's view. So do the peers'
+// events, which the owner fetches when a queried group has a problem. Incidents and alerts see only the local broker's events. A
+// Status can support a cause of the broker's outage, but only if the same broker process wrote the lines.
 package brokerlog
 
 import "strings"

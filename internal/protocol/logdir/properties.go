@@ -14,6 +14,7 @@ import (
 const maxProperties = 64 << 10
 
 // Meta holds a log directory's meta.properties, which identifies its cluster and node.
+// A broker that has been migrated from ZooKeeper keeps version 0 of that file, so the version does not reveal the mode.
 type Meta struct {
 	ClusterID string
 	NodeID    kafka.NodeID

@@ -1,6 +1,9 @@
 // Package brokerconfig resolves the effective configuration of a broker. The metadata log holds only dynamic
 // configuration. The rest comes from each broker's server.properties or its release's defaults, and only the broker
 // itself can report it.
+//
+// The metadata log overrides the reported values, as it does in Kafka. A broker reads server.properties at startup, so it
+// is queried once after each registration.
 package brokerconfig
 
 import (

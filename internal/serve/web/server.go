@@ -9,6 +9,30 @@
 //
 // See Access for access control. Names that come from Kafka are untrusted. They are emitted only as JSON strings, and
 // every API response declares its content type and disables MIME sniffing.
+//
+// # Which peers a response depends on
+//
+// A response depends on the sidecar with the freshest metadata, on the owners, and on the sidecars of partition leaders. For
+// a response about one group, only that group's partition counts. Any other sidecar may be down or outdated without making
+// the response incomplete, although its history is merged if it responds. Once a request to such a sidecar has timed out,
+// responses wait only 50 ms for it, until it responds again.
+//
+// While its metadata is current, a sidecar sends three kinds of request to a few peers first (fan_out.go). It queries the
+// others if the responses do not suffice, or take over 250 ms:
+//
+//   - A group's state goes to the coordinator's sidecar, which suffices if it confirms that it serves the partition.
+//   - A group's rebalances go to the sidecars of the partition's replicas, which suffice if the owner responds and they have
+//     the requested number without gaps.
+//   - The question of who notifies about the cluster goes to the sidecar of the running broker with the next lower ID, which
+//     suffices if it takes precedence.
+//
+// Alert claims come only from the coordinators' sidecars. All other queries go to every peer, even for one group, because a
+// former replica retains the group's incidents and past lag. The timeline and the change history use epochs alone to discard
+// a record that spans a rebalance that another sidecar saw. Advice and findings use only the owner's history.
+//
+// Metrics, topics, brokers, and the sidecar's own groups when requested by name come from its own view alone. Once its
+// metadata is not current, the sidecar fetches its peers' headers, at most every 5 s. It then cedes the partitions that have
+// moved, and forwards topic and broker requests to the freshest peer.
 package web
 
 import (

@@ -29,7 +29,7 @@ func TestEndedIncidentIsExportedOnce(t *testing.T) {
 	}
 	began := time.Now().Add(-time.Hour).UnixMilli()
 	b.incidents.closedUntil = began
-	stuck := incident.Symptom{Problem: "progress", Since: began, Finding: incident.Finding{
+	stuck := incident.Symptom{Problem: "progress", Since: began, Diagnosis: incident.Diagnosis{
 		Kind: "stuck", Severity: "critical", Summary: "g is stalled", Cause: "quota", Alternatives: "Ruled out: an ACL change.",
 	}}
 	observe := func(after time.Duration, symptoms ...incident.Symptom) {

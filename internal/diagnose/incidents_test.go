@@ -33,7 +33,7 @@ func TestUnobservedOutagesAreReconstructed(t *testing.T) {
 			c.Checker().UpdateIncidents(nil)
 			var got []string
 			for _, i := range c.View().Incidents.All() {
-				if i.Reconstructed && i.Peak.ExplainedBy.IsZero() {
+				if i.Reconstructed && i.Peak.ExplainedBy == nil {
 					got = append(got, i.Peak.Severity+": "+i.Peak.Summary)
 				}
 			}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -17,13 +18,8 @@ func ToAPI(i *Incident, now time.Time) api.Incident {
 		ID: i.ID, Group: i.Group, Problem: i.Problem, OtherProblems: i.Others, Start: api.Time(i.Start), StartIsBound: i.StartIsBound,
 		End: api.TimeOf(i.End), EndIsBound: i.EndIsBound, Outcome: api.OrNull(string(i.Outcome)), LastSeen: api.Time(i.SeenAt),
 		Ongoing: i.IsOpen() && now.Sub(time.UnixMilli(i.SeenAt)) <= ongoingWithin, Severity: i.Peak.Severity,
-		Finding: api.Finding{
-			Kind: i.Peak.Kind, Severity: i.Peak.Severity, Confidence: i.Peak.Confidence, Summary: i.Peak.Summary,
-			Evidence: i.Peak.FullEvidence(), Remedy: i.Peak.Remedy, Place: i.Peak.Place,
-			Parts:   i.Peak.Parts,
-			Subject: subject.ToAPI(i.Subject), ExplainedBy: subject.FindingToAPI(i.Peak.ExplainedBy),
-		},
-		Phases: make([]api.IncidentPhase, len(i.Phases)),
+		Finding: i.Peak.Finding,
+		Phases:  make([]api.IncidentPhase, len(i.Phases)),
 		Impact: api.IncidentImpact{
 			Partitions: i.Impact.Partitions, WaitingMessages: i.Impact.Waiting, TimeLagMs: i.Impact.TimeLag,
 			LostMessages: i.Impact.Lost, RepeatedMessages: i.Impact.Repeated, Groups: i.Impact.Groups,
@@ -32,6 +28,7 @@ func ToAPI(i *Incident, now time.Time) api.Incident {
 		ClosedAt: api.TimeOf(i.ClosedAt), Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
 		Cause: i.Peak.Cause, SharedID: i.Peak.SharedID, AfterRepair: i.Peak.IsAfterRepair,
 	}
+	out.Finding.Subject, out.Finding.Evidence = out.Subject, shortanswer.Join(i.Peak.Evidence, i.Peak.Alternatives)
 	for at, p := range i.Phases {
 		out.Phases[at] = api.IncidentPhase{
 			At: api.Time(p.At), Kind: p.Kind, Severity: p.Severity, Summary: p.Summary, Cause: p.Cause, AfterRepair: p.IsAfterRepair,
@@ -42,15 +39,10 @@ func ToAPI(i *Incident, now time.Time) api.Incident {
 
 // FromAPI is the inverse of ToAPI, for the fields that incident.Merge needs or that clients see.
 func FromAPI(i *api.Incident) *Incident {
-	f := &i.Finding
 	out := &Incident{
 		ID: i.ID, Group: i.Group, Problem: i.Problem, Others: i.OtherProblems, Start: int64(i.Start), StartIsBound: i.StartIsBound,
 		Subject: subject.FromAPI(i.Subject), SeenAt: int64(i.LastSeen), EndIsBound: i.EndIsBound,
-		Peak: Finding{
-			Kind: f.Kind, Severity: f.Severity, Confidence: f.Confidence, Summary: f.Summary, Evidence: f.Evidence,
-			Remedy: f.Remedy, Place: f.Place, Cause: i.Cause, SharedID: i.SharedID, IsAfterRepair: i.AfterRepair,
-			Parts: f.Parts, ExplainedBy: subject.FindingFromAPI(f.ExplainedBy),
-		},
+		Peak: Diagnosis{Finding: i.Finding, Cause: i.Cause, SharedID: i.SharedID, IsAfterRepair: i.AfterRepair},
 		Impact: Impact{
 			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,
 			Lost: i.Impact.LostMessages, Repeated: i.Impact.RepeatedMessages, Groups: i.Impact.Groups,

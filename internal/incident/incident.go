@@ -19,10 +19,10 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // Incident is one problem of one subject. It is stored and sent to peers as CBOR. An Incident that a Log has returned is
@@ -57,7 +57,7 @@ type Incident struct {
 	LastEvent int64 `cbor:"LastEvent,omitempty"`
 
 	// Peak is the finding of the best account, with the highest severity that the incident has had.
-	Peak Finding `cbor:"Peak"`
+	Peak Diagnosis `cbor:"Peak"`
 	// Accounts lists the best accounts, best first. It is empty in the records of earlier releases.
 	Accounts []Account `cbor:"Accounts,omitempty"`
 	// Phases lists the leading finding over time, oldest first. It is never empty. A long list omits its shortest phases.
@@ -101,36 +101,26 @@ const (
 	Unknown   Outcome = "unknown" // the problem could not be checked any longer
 )
 
-// Finding is the part of a finding that an incident keeps. Summary has no final period.
-type Finding struct {
-	Kind       string `cbor:"Kind"`
-	Severity   string `cbor:"Severity"`
-	Confidence string `cbor:"Confidence"`
-	Summary    string `cbor:"Summary"`
-	Evidence   string `cbor:"Evidence,omitempty"`
-	Remedy     string `cbor:"Remedy,omitempty"`
+// Diagnosis is a finding as an incident keeps it. The finding has only its stored fields, its lasting parts, and absolute times. Its
+// differential is reduced to the leading cause.
+type Diagnosis struct {
+	api.Finding
 	// Cause and SharedID identify the leading rootcause.Candidate, or are empty. Alternatives holds the sentences about
 	// the other candidates.
 	Cause        string `cbor:"Cause,omitempty"`
 	SharedID     string `cbor:"SharedID,omitempty"`
 	Alternatives string `cbor:"Alternatives,omitempty"`
-	// Place is a rootcause.Place. It is empty for an informational or a reconstructed finding.
-	Place string `cbor:"Place,omitempty"`
-	// ExplainedBy identifies the finding about another subject that causes this one, if there is one.
-	ExplainedBy subject.Finding `cbor:"ExplainedBy,omitzero"`
 	// IsAfterRepair is set if the cause has been removed, but its effect lasts. The finding then has another remedy.
 	IsAfterRepair bool `cbor:"IsAfterRepair,omitempty"`
-	// Parts holds the lasting parts of the short answer, and Answer words them with absolute times, for releases that know no parts.
-	// The record of such a release has no parts, and perhaps no answer.
-	Parts  shortanswer.Parts  `cbor:"Parts,omitempty"`
-	Answer shortanswer.Answer `cbor:"Answer,omitzero"`
+	// StoredAnswer is only read: Log.Restore turns it into parts.
+	StoredAnswer *shortanswer.Answer `cbor:"Answer,omitempty"`
 }
 
-// FullEvidence returns the evidence, followed by the sentences about the other candidate causes.
-func (f *Finding) FullEvidence() string { return strings.TrimSpace(f.Evidence + " " + f.Alternatives) }
+// explainer returns the finding about another subject that causes this one, or the zero value.
+func (f *Diagnosis) explainer() subject.Finding { return subject.FindingFromAPI(f.ExplainedBy) }
 
 // IsProblem reports whether the finding is a warning or critical.
-func (f *Finding) IsProblem() bool { return rank(f.Severity) > 0 }
+func (f *Diagnosis) IsProblem() bool { return rank(f.Severity) > 0 }
 
 // Impact holds the highest values that were observed during an incident. Each is a lower bound, and 0 if unknown.
 type Impact struct {

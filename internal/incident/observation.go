@@ -67,7 +67,7 @@ func (o *Observation) provesRecovery(i *Incident) bool {
 
 // Symptom is a finding, with what an incident and its alert need to know about it.
 type Symptom struct {
-	Finding
+	Diagnosis
 	Problem string
 	// Since is when the condition began, or 0 if that is unknown. It was no problem until Grace had passed.
 	Since, Grace int64
@@ -75,12 +75,12 @@ type Symptom struct {
 	// Until is the time of the last event, for a finding that outlasts the events that it reports. It is 0 otherwise.
 	Until  int64
 	Impact Impact
-	// Current is the short answer at the time of the diagnosis. Unlike Finding.Parts, it includes the momentary parts.
+	// Current is the short answer at the time of the diagnosis. Unlike Parts, it includes the momentary parts.
 	Current shortanswer.Parts
 	// YieldsTo names the causes that would explain the finding better than it does, and that the diagnosis neither supports nor
 	// contradicts. An incident that has had one of them keeps it.
 	YieldsTo []string
-	// Brokers, Groups and MoreGroups are as in findings.Finding.
+	// Brokers, Groups and MoreGroups are as in engine.Finding.
 	Brokers    []kafka.NodeID
 	Groups     []string
 	MoreGroups bool
@@ -107,7 +107,7 @@ type Symptom struct {
 const Never = math.MaxInt64
 
 // IsProblem reports whether the symptom is a warning or critical, and not routine.
-func (s *Symptom) IsProblem() bool { return s.Finding.IsProblem() && !s.IsRoutine }
+func (s *Symptom) IsProblem() bool { return s.Diagnosis.IsProblem() && !s.IsRoutine }
 
 // Leading returns the most severe symptom that keeps an incident open, or nil. A finding about past events leads only if no
 // current finding is as severe.

@@ -160,7 +160,7 @@ func (i *Incident) accepts(s *Symptom, began int64) bool {
 // with returns a copy of the incident that also covers a symptom's problem.
 func (i *Incident) with(s *Symptom) *Incident {
 	out := *i
-	if out.cover(i, &Incident{Problem: s.Problem, Peak: s.Finding}); out.Problem != i.Problem {
+	if out.cover(i, &Incident{Problem: s.Problem, Peak: s.Diagnosis}); out.Problem != i.Problem {
 		out.Unchecked, out.UncheckedNames = math.MaxInt32, nil // they concerned the other problem
 	}
 	return &out
@@ -180,7 +180,7 @@ func (o *Observation) record(s *Symptom, start int64) *Incident {
 	return &Incident{
 		ID: newID(o.About(), s.Problem, start), Group: o.Group, Subject: o.Subject, Partition: o.Partition, Problem: s.Problem,
 		Start: start, StartIsBound: s.SinceIsBound || s.Since == 0, SeenAt: o.At, LastEvent: s.Until,
-		Peak: s.Finding, Phases: []Phase{s.phase(o.At)}, Impact: s.Impact,
+		Peak: s.Diagnosis, Phases: []Phase{s.phase(o.At)}, Impact: s.Impact,
 		Unchecked: o.Unchecked[""] + o.Unchecked[s.Problem], UncheckedNames: o.uncheckedFor(s.Problem),
 	}
 }
@@ -190,12 +190,12 @@ func (o *Observation) extend(last *Incident, lead *Symptom) *Incident {
 	// Start and ID stay as they are, although the new finding may date the problem differently.
 	seen := *last
 	seen.Critical = last.criticalProblems()
-	seen.Peak, seen.Phases, seen.Accounts = lead.Finding, []Phase{lead.phase(o.At)}, nil
+	seen.Peak, seen.Phases, seen.Accounts = lead.Diagnosis, []Phase{lead.phase(o.At)}, nil
 	elapsed := min(max(o.At-last.SeenAt, 0), maxGap)
 	if isNew := last.SeenAt == o.At && len(last.Accounts) == 0; isNew { // the first finding stands for the time before it was observed
 		elapsed = o.At - last.Start
 		last = new(*last)
-		last.Accounts = []Account{{Finding: last.Peak, Partitions: last.Impact.Partitions}} // or that time would count twice
+		last.Accounts = []Account{{Diagnosis: last.Peak, Partitions: last.Impact.Partitions}} // or that time would count twice
 	} else {
 		seen.SeenAt = max(o.At, last.SeenAt+1)
 	}

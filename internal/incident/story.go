@@ -15,9 +15,9 @@ import (
 // Account is one explanation of an incident: the findings that had the same kind, cause and place, either before or after
 // the cause was removed.
 type Account struct {
-	// Finding is the latest of them that had their highest severity and their highest number of Partitions.
-	Finding    Finding `cbor:"Finding"`
-	Partitions int     `cbor:"Partitions,omitempty"`
+	// Diagnosis is the latest of them that had their highest severity and their highest number of Partitions.
+	Diagnosis  Diagnosis `cbor:"Finding"`
+	Partitions int       `cbor:"Partitions,omitempty"`
 	// Lasted is how long they led the diagnosis, of which they were critical for CriticalFor.
 	Lasted      int64 `cbor:"Lasted,omitempty"`
 	CriticalFor int64 `cbor:"CriticalFor,omitempty"`
@@ -34,7 +34,7 @@ type Phase struct {
 	IsAfterRepair bool `cbor:"IsAfterRepair,omitempty"`
 }
 
-func (f *Finding) phase(at int64) Phase {
+func (f *Diagnosis) phase(at int64) Phase {
 	return Phase{at, f.Kind, f.Severity, f.Summary, f.Cause, f.IsAfterRepair}
 }
 
@@ -44,8 +44,8 @@ type explanation struct {
 	isAfterRepair bool
 }
 
-func (f *Finding) explanation() explanation { return explanation{f.Kind, f.Cause, f.IsAfterRepair} }
-func (p *Phase) explanation() explanation   { return explanation{p.Kind, p.Cause, p.IsAfterRepair} }
+func (f *Diagnosis) explanation() explanation { return explanation{f.Kind, f.Cause, f.IsAfterRepair} }
+func (p *Phase) explanation() explanation     { return explanation{p.Kind, p.Cause, p.IsAfterRepair} }
 
 const (
 	maxAccounts = 6
@@ -54,8 +54,8 @@ const (
 	briefPhase = 30_000
 )
 
-func (a *Account) matches(f *Finding) bool {
-	return a.Finding.explanation() == f.explanation() && a.Finding.Place == f.Place && a.Finding.ExplainedBy == f.ExplainedBy
+func (a *Account) matches(f *Diagnosis) bool {
+	return a.Diagnosis.explanation() == f.explanation() && a.Diagnosis.Place == f.Place && a.Diagnosis.explainer() == f.explainer()
 }
 
 // recoveryTime is how long clients may take to recover from a fault of the cluster.
@@ -65,11 +65,11 @@ const recoveryTime = 120_000
 // that had its own alert, or that went on without that cause for longer than clients take to recover, stands on its own.
 func (i *Incident) ExplainedBy() (cause subject.Finding) {
 	for _, a := range slices.Backward(i.accounts()) {
-		hasOwnCause := a.Finding.ExplainedBy.IsZero() && a.Lasted > recoveryTime
+		hasOwnCause := a.Diagnosis.explainer().IsZero() && a.Lasted > recoveryTime
 		if hasOwnCause || i.AlertKind != "" {
 			return subject.Finding{}
 		}
-		cause = cmp.Or(a.Finding.ExplainedBy, cause)
+		cause = cmp.Or(a.Diagnosis.explainer(), cause)
 	}
 	return cause
 }
@@ -81,9 +81,9 @@ func (a *Account) weight() (tier int, weighted int64) {
 		tier, weighted = 1, a.CriticalFor
 	}
 	switch {
-	case a.Finding.Cause != "":
+	case a.Diagnosis.Cause != "":
 		weighted *= 4
-	case a.Finding.Place != "" && a.Finding.Place != unknownPlace:
+	case a.Diagnosis.Place != "" && a.Diagnosis.Place != unknownPlace:
 		weighted *= 2
 	}
 	return tier, weighted
@@ -95,7 +95,7 @@ const unknownPlace = "unknown"
 func bestFirst(a, b Account) int {
 	tierA, weightA := a.weight()
 	tierB, weightB := b.weight()
-	return cmp.Or(tierB-tierA, cmp.Compare(weightB, weightA), rank(b.Finding.Severity)-rank(a.Finding.Severity))
+	return cmp.Or(tierB-tierA, cmp.Compare(weightB, weightA), rank(b.Diagnosis.Severity)-rank(a.Diagnosis.Severity))
 }
 
 // accounts returns the incident's accounts. A record from the API or from an earlier release has only its peak, whose duration
@@ -104,7 +104,7 @@ func (i *Incident) accounts() []Account {
 	if len(i.Accounts) > 0 || !i.Peak.IsProblem() {
 		return i.Accounts
 	}
-	a := Account{Finding: i.Peak, Partitions: i.Impact.Partitions}
+	a := Account{Diagnosis: i.Peak, Partitions: i.Impact.Partitions}
 	hasCauses := slices.ContainsFunc(i.Phases, func(p Phase) bool { return p.Cause != "" })
 	for n, p := range i.Phases {
 		if p.explanation() == i.Peak.explanation() || p.Kind == i.Peak.Kind && !hasCauses {
@@ -140,16 +140,16 @@ func (i *Incident) accountFor(s *Symptom, elapsed int64) Account {
 	var a Account
 	known := i.accounts()
 	hasBetterCause := func(a Account) bool {
-		isSameProblem := a.Finding.Kind == s.Kind && a.Finding.ExplainedBy == s.ExplainedBy
-		return isSameProblem && a.Lasted >= briefPhase && slices.Contains(s.YieldsTo, a.Finding.Cause)
+		isSameProblem := a.Diagnosis.Kind == s.Kind && a.Diagnosis.explainer() == s.explainer()
+		return isSameProblem && a.Lasted >= briefPhase && slices.Contains(s.YieldsTo, a.Diagnosis.Cause)
 	}
 	if n := slices.IndexFunc(known, hasBetterCause); n >= 0 {
 		a = known[n]
 	} else {
-		if n := slices.IndexFunc(known, func(a Account) bool { return a.matches(&s.Finding) }); n >= 0 {
+		if n := slices.IndexFunc(known, func(a Account) bool { return a.matches(&s.Diagnosis) }); n >= 0 {
 			a = known[n]
 		}
-		a.Finding, a.Partitions = s.Finding, s.Impact.Partitions
+		a.Diagnosis, a.Partitions = s.Diagnosis, s.Impact.Partitions
 	}
 	if !s.IsRecovering {
 		a.extend(s.Severity, elapsed)
@@ -171,7 +171,7 @@ func (i *Incident) observedAfter(other *Incident) *Incident {
 	out, credit := *i, first.At-i.Start
 	out.Accounts = slices.Clone(i.accounts())
 	for n := range out.Accounts {
-		if a := &out.Accounts[n]; a.Finding.explanation() == first.explanation() && a.Lasted >= credit {
+		if a := &out.Accounts[n]; a.Diagnosis.explanation() == first.explanation() && a.Lasted >= credit {
 			a.Lasted, a.CriticalFor = a.Lasted-credit, max(0, a.CriticalFor-credit)
 			break
 		}
@@ -188,14 +188,14 @@ func (i *Incident) tell(earlier, latest *Incident) {
 
 	i.Accounts = slices.Clone(earlier.accounts())
 	for _, next := range latest.accounts() {
-		n := slices.IndexFunc(i.Accounts, func(a Account) bool { return a.matches(&next.Finding) })
+		n := slices.IndexFunc(i.Accounts, func(a Account) bool { return a.matches(&next.Diagnosis) })
 		if n < 0 {
 			i.Accounts = append(i.Accounts, next)
 			continue
 		}
 		a := &i.Accounts[n]
-		if cmp.Or(rank(next.Finding.Severity)-rank(a.Finding.Severity), next.Partitions-a.Partitions) >= 0 {
-			a.Finding, a.Partitions = next.Finding, next.Partitions
+		if cmp.Or(rank(next.Diagnosis.Severity)-rank(a.Diagnosis.Severity), next.Partitions-a.Partitions) >= 0 {
+			a.Diagnosis, a.Partitions = next.Diagnosis, next.Partitions
 		}
 		a.Lasted, a.CriticalFor = max(a.Lasted, next.Lasted), max(a.CriticalFor, next.CriticalFor)
 	}
@@ -203,13 +203,13 @@ func (i *Incident) tell(earlier, latest *Incident) {
 	// The current account starts last, and must be able to grow.
 	current := i.Phases[len(i.Phases)-1]
 	for n := len(i.Accounts) - 1; len(i.Accounts) > maxAccounts; n-- {
-		if i.Accounts[n].Finding.explanation() != current.explanation() || n == 1 {
+		if i.Accounts[n].Diagnosis.explanation() != current.explanation() || n == 1 {
 			i.Accounts = slices.Delete(i.Accounts, n, n+1)
 			n = len(i.Accounts)
 		}
 	}
 	if len(i.Accounts) > 0 {
-		i.Peak = i.Accounts[0].Finding
+		i.Peak = i.Accounts[0].Diagnosis
 	}
 	i.Peak.Severity = slices.MaxFunc([]string{earlier.Peak.Severity, latest.Peak.Severity}, func(a, b string) int { return rank(a) - rank(b) })
 }

@@ -1,7 +1,5 @@
 package api
 
-// This file keeps the answer about a subject from reassuring the reader while another answer or an alert reports a problem with it.
-
 // RelatedFinding is a finding that is reported under another subject, but also concerns the diagnosed one.
 type RelatedFinding struct {
 	// Group is the ID of the group that has the finding. It is absent if the finding has a subject.

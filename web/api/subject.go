@@ -3,17 +3,17 @@ package api
 // Subject is what a finding or an incident is about, if that is not a group.
 type Subject struct {
 	// Kind is "broker", "topic" or "cluster". Later releases may add kinds.
-	Kind string `json:"kind"`
+	Kind string `json:"kind" cbor:"Kind,omitempty"`
 	// Name is the broker ID or the topic name. It is absent for the cluster.
-	Name string `json:"name,omitempty"`
+	Name string `json:"name,omitempty" cbor:"Name,omitempty"`
 }
 
 // FindingID identifies a finding about a broker, a topic or the cluster.
 type FindingID struct {
 	// Subject is what the finding is about.
-	Subject Subject `json:"subject"`
+	Subject Subject `json:"subject" cbor:"Subject"`
 	// Kind is the kind of the finding.
-	Kind string `json:"kind"`
+	Kind string `json:"kind" cbor:"Kind"`
 }
 
 // Is reports whether id, which may be nil, identifies a finding.

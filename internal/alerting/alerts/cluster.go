@@ -41,7 +41,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			isWanted := alerting.IsAlwaysSent || o.isSevereEnough(s.Severity)
 			isRepeated := a.Kind == underMinISR && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
 			isWithheld := o.mayBeRepaired(&a) && !stopsGroupsWhileUp(s)
-			if isWanted && s.ExplainedBy.IsZero() && !isRepeated && !isWithheld {
+			if isWanted && s.ExplainedBy == nil && !isRepeated && !isWithheld {
 				all = append(all, a)
 			}
 		}
@@ -103,7 +103,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 	if affected := wording.AffectedGroups(s.Groups, s.MoreGroups); affected != "" {
 		a.Others = " " + affected
 	}
-	if s.ExplainedBy.IsZero() {
+	if s.ExplainedBy == nil {
 		o.continueOutage(&a)
 		o.inheritKey(&a)
 	}
@@ -116,7 +116,7 @@ const quorumLost = "quorumLost"
 func brokersLostWithQuorum(all []incident.Observation) (brokers []kafka.NodeID) {
 	for n := range all {
 		for i := range all[n].Symptoms {
-			if s := &all[n].Symptoms[i]; s.ExplainedBy.Kind == quorumLost && all[n].Subject.Kind == subject.Broker {
+			if s := &all[n].Symptoms[i]; s.ExplainedBy != nil && s.ExplainedBy.Kind == quorumLost && all[n].Subject.Kind == subject.Broker {
 				brokers = append(brokers, all[n].Subject.NodeID())
 			}
 		}

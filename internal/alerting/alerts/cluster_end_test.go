@@ -56,7 +56,7 @@ func TestResolutionTellsItsOwnIncident(t *testing.T) {
 		ended := func(kind string, start, end int64) {
 			w.View().Incidents.Adopt(&incident.Incident{
 				ID: kind, Subject: subject.OfCluster(), Problem: kind, Start: start, SeenAt: end, End: end, Outcome: incident.Recovered,
-				Peak: incident.Finding{Kind: kind, Severity: "critical"}, Phases: []incident.Phase{{At: start, Kind: kind, Severity: "critical"}},
+				Peak: incident.Diagnosis{Kind: kind, Severity: "critical"}, Phases: []incident.Phase{{At: start, Kind: kind, Severity: "critical"}},
 			})
 		}
 		ended("quorumLost", now-9*minute, now-minute)
@@ -80,7 +80,7 @@ func TestResolutionOmitsTheDurationOfAMissedOutage(t *testing.T) {
 			w.View().Incidents.Adopt(&incident.Incident{
 				ID: "outage", Subject: subject.OfBroker(1), Problem: "brokerDown", Outcome: incident.Recovered,
 				Start: start, SeenAt: start + watched, End: start + 4*minute, EndIsBound: true,
-				Peak:   incident.Finding{Kind: "brokerDown", Severity: "critical"},
+				Peak:   incident.Diagnosis{Kind: "brokerDown", Severity: "critical"},
 				Phases: []incident.Phase{{At: start, Kind: "brokerDown", Severity: "critical"}},
 			})
 			a := notify.Alert{
@@ -99,7 +99,7 @@ func TestDiskAndOutageResolveWithTheirOwnText(t *testing.T) {
 		now, broker := time.Now().UnixMilli(), subject.OfBroker(1)
 		w.View().Incidents.Adopt(&incident.Incident{
 			ID: "both", Subject: broker, Problem: "diskFilling", Others: []string{"brokerDown"}, Start: now - 9*minute, SeenAt: now, End: now,
-			Outcome: incident.Recovered, Peak: incident.Finding{Kind: "diskFilling", Severity: "critical"},
+			Outcome: incident.Recovered, Peak: incident.Diagnosis{Kind: "diskFilling", Severity: "critical"},
 			Phases: []incident.Phase{{At: now - 9*minute, Kind: "diskFilling", Severity: "critical"}},
 		})
 		for kind, want := range map[string]string{

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/lagarchive"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -67,8 +68,8 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 		switch {
 		case firingKind == "" && s.Until > 0 && timeOf(s.Until).Add(o.Config.For).Before(o.Started):
 			o.note(d, isRelated, because(api.NotificationIgnored, "the event is older than kraftside's notification state"))
-		case !s.ExplainedBy.IsZero():
-			o.note(d, isRelated, because(api.NotificationHeld, "it is an effect of the problem with "+s.ExplainedBy.Subject.String()+", which has its own alert"))
+		case s.ExplainedBy != nil:
+			o.note(d, isRelated, because(api.NotificationHeld, "it is an effect of the problem with "+subject.FromAPI(&s.ExplainedBy.Subject).String()+", which has its own alert"))
 		case mayRecover && o.mutes(cmp.Or(s.Since, firstSeen), !hasStopped):
 			o.note(d, isRelated, because(api.NotificationHeld, "it began during a broker outage, from which the group may still recover"))
 		default:

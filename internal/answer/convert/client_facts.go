@@ -32,7 +32,7 @@ func ClientFacts(f *clientfacts.Facts) *api.ClientFacts {
 	return c
 }
 
-// clientFactsAbout reverses NewClientFacts. c may be nil.
+// clientFactsAbout reverses ClientFacts. c may be nil.
 func clientFactsAbout(c *api.ClientFacts, group string) *clientfacts.Facts {
 	if c == nil {
 		return nil

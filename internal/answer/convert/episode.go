@@ -7,7 +7,7 @@ import (
 )
 
 // Episodes groups the rebalances of one group into episodes. Both the input and the result are newest first. The
-// costs omit re-read and skipped messages, which NewGroupEpisodes includes.
+// costs omit re-read and skipped messages, which GroupEpisodes includes.
 func Episodes(list []*rebalance.Rebalance) []api.Episode {
 	all := []api.Episode{}
 	for _, e := range rebalance.Episodes(list) {

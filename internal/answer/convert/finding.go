@@ -33,7 +33,7 @@ func Diagnosis(r diagnose.Report) *api.Diagnosis {
 	return d
 }
 
-// BriefDiagnosis is like NewDiagnosis, but omits the candidate causes, for a list of groups.
+// BriefDiagnosis is like Diagnosis, but omits the candidate causes, for a list of groups.
 func BriefDiagnosis(r diagnose.Report) *api.Diagnosis {
 	d := Diagnosis(r)
 	for i := range d.Findings {
@@ -48,14 +48,10 @@ func BriefDiagnosis(r diagnose.Report) *api.Diagnosis {
 }
 
 func newFinding(f *diagnose.Finding) api.Finding {
-	return api.Finding{
-		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Partitions: f.Partitions,
-		Members: f.Members, Since: api.TimeOf(f.Since), SinceIsBound: f.SinceIsBound, Messages: newMessageCount(f),
-		Background: f.Background, Summary: f.Text.Summary, Evidence: f.Text.Evidence, Remedy: f.Instruction, ManualURL: f.Kind.ManualURL(),
-		Differential: newDifferential(f.Differential), Place: string(f.Place), PlaceEvidence: f.PlaceEvidence,
-		Notification: ignoredByRule(f), Command: f.Command,
-		Subject: subject.ToAPI(f.Subject), ExplainedBy: subject.FindingToAPI(f.ExplainedBy), AffectedGroups: newAffectedGroups(f),
-		ClientEvent: f.ClientEvent, Pods: PodReference(f.Pods), Parts: f.Parts,
-		Comparison: newComparison(f.Comparison),
-	}
+	out := f.Statement()
+	out.Subject, out.Partitions, out.Members, out.AffectedGroups = subject.ToAPI(f.Subject), f.Partitions, f.Members, newAffectedGroups(f)
+	out.Since, out.SinceIsBound, out.Messages, out.Background = api.TimeOf(f.Since), f.SinceIsBound, newMessageCount(f), f.Background
+	out.Differential, out.Comparison, out.PlaceEvidence = newDifferential(f.Differential), newComparison(f.Comparison), f.PlaceEvidence
+	out.ClientEvent, out.Pods, out.Notification, out.ManualURL = f.ClientEvent, PodReference(f.Pods), ignoredByRule(f), f.Kind.ManualURL()
+	return out
 }

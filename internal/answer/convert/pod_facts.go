@@ -45,7 +45,7 @@ func PodFacts(f *podfacts.Facts) *api.PodFacts {
 	return out
 }
 
-// podFactsAbout reverses NewPodFacts. It returns nil if in is nil or invalid.
+// podFactsAbout reverses PodFacts. It returns nil if in is nil or invalid.
 func podFactsAbout(in *api.PodFacts, group string) *podfacts.Facts {
 	if in == nil {
 		return nil

@@ -50,7 +50,7 @@ func (u *TopicUsers) OffsetsOnly(first, last string) api.Subscriptions {
 	return s
 }
 
-// Use returns the value of [Group.UsesTopic], or "" if the group does not use the topic.
+// Use returns the value of [api.Group.UsesTopic], or "" if the group does not use the topic.
 func (u *TopicUsers) Use(g *pipeline.Group, topic string) string {
 	switch {
 	case subscribes(g, topic):
@@ -61,7 +61,7 @@ func (u *TopicUsers) Use(g *pipeline.Group, topic string) string {
 	return ""
 }
 
-// Deleting is like NewDeletedTopics, with the groups that use each topic.
+// Deleting is like DeletedTopics, with the groups that use each topic.
 func (u *TopicUsers) Deleting(changes []whatif.Change) []api.DeletedTopic {
 	all := DeletedTopics(changes)
 	if all == nil {

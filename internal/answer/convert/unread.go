@@ -11,7 +11,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// SingleGroup describes g for a response about a single group. It adds details to the result of NewGroup that
+// SingleGroup describes g for a response about a single group. It adds details to the result of Group that
 // require examining every partition, topic hash and topic name.
 func SingleGroup(v *pipeline.View, g *pipeline.Group) *api.Group {
 	out := Group(v, g)

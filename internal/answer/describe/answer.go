@@ -165,7 +165,7 @@ func Supports(f *api.Finding, cause string) bool {
 	return causeOf(f) == cause || f.Differential != nil && slices.ContainsFunc(f.Differential.Candidates, isSupported)
 }
 
-// causeOf returns [Differential.Cause], or "".
+// causeOf returns [api.Differential.Cause], or "".
 func causeOf(f *api.Finding) string {
 	if f.Differential == nil || f.Differential.Cause == nil {
 		return ""

@@ -27,7 +27,7 @@ func PeaksPerMinute(l *api.GroupLag, history []api.LagSample) []int64 {
 	return peaks[max(0, slices.IndexFunc(peaks, func(peak int64) bool { return peak >= 0 })):]
 }
 
-// minLagGap is the shortest time without a measurement that DescribeLag mentions, in milliseconds.
+// minLagGap is the shortest time without a measurement that LagHistory mentions, in milliseconds.
 const minLagGap = 15_000
 
 // LagHistory returns a phrase for the highest lag in the spans that overlap a period, followed by phrases for its first gaps.

@@ -15,6 +15,8 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
+// This file keeps the answer about a subject from reassuring the reader while another answer or an alert reports a problem with it.
+
 // subjectOf returns the subject under which the finding is reported.
 func subjectOf(f *api.RelatedFinding) subject.ID {
 	return cmp.Or(subject.FromAPI(f.Subject), subject.OfGroup(f.Group))
@@ -41,9 +43,9 @@ func pointerTo(f *api.RelatedFinding) string {
 	return "See kraftside explain " + subjectOf(f).Arguments() + "."
 }
 
-// AddGroup adds a group's problems that concern the subject to [Diagnosis.Related]. A problem concerns the
+// AddGroup adds a group's problems that concern the subject to [api.Diagnosis.Related]. A problem concerns the
 // topics of its partitions, the broker that explains it, and the cluster if the fault lies there.
-// Call [SubjectDiagnosis.SetAnswer] afterward.
+// Call SetAnswer afterward.
 func AddGroup(d *api.SubjectDiagnosis, group string, of *api.Diagnosis) {
 	id, related := subject.FromAPI(&d.Subject), d.Diagnosis.Related
 	for _, f := range of.Findings {
@@ -79,7 +81,7 @@ func mostRelevantFirst(a, b api.RelatedFinding) int {
 // observes the incident only periodically.
 const SettlingTime = time.Minute
 
-// SetSettlingIncident sets [Diagnosis.SettlingIncident] from the subject's incidents.
+// SetSettlingIncident sets [api.Diagnosis.SettlingIncident] from the subject's incidents.
 func SetSettlingIncident(d *api.Diagnosis, incidents []api.Incident, now time.Time) {
 	isSettling := func(i api.Incident) bool {
 		mayHaveAlert := i.AlertKind != "" || i.Subject != nil // only one instance sends those about the cluster

@@ -9,7 +9,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// standing is the decision about a group's state. Health, Headline, NewAnswer and the detailed output only word it.
+// standing is the decision about a group's state. Health, Headline, Answer and the detailed output only word it.
 type standing uint8
 
 // These are the standings. The first that applies is the group's.

@@ -15,6 +15,7 @@ const (
 	maxUrgent    = 50
 )
 
+// CountCritical returns the number of groups with a critical finding.
 func CountCritical(all []api.GroupFinding) (n int) {
 	for i := range all {
 		if all[i].Severity == string(diagnose.Critical) {

@@ -25,6 +25,8 @@ func Coverage(parts ...*api.Coverage) *api.Coverage {
 	return joined
 }
 
+// NewCoverage returns the coverage of a history whose changes, and whose rebalances in each partition, are complete since the given
+// times, in Unix milliseconds.
 func NewCoverage(changes int64, since map[int32]int64) *api.Coverage {
 	c, latest := &api.Coverage{ChangesSince: api.TimeOf(changes), Partitions: []api.PartitionCoverage{}}, int64(0)
 	for _, number := range slices.Sorted(maps.Keys(since)) {

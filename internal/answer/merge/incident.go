@@ -56,11 +56,6 @@ func Incidents(lists ...[]api.Incident) []api.Incident {
 			if joined[at].ExplainedBy == nil { // only the instances have all accounts
 				merged.ExplainedBy = nil
 			}
-			for _, source := range []*api.Finding{&joined[at].Finding, &i.Finding} {
-				if source.Kind == merged.Finding.Kind && source.ManualURL != "" {
-					merged.Finding.ManualURL = source.ManualURL // only the instances know their manual-url
-				}
-			}
 			joined[at] = merged
 			continue
 		}

@@ -15,6 +15,7 @@ func CompareOffsetEvents(a, b *api.OffsetEvent) int {
 	return cmp.Or(cmp.Compare(b.At, a.At), len(b.ID)-len(a.ID), cmp.Compare(b.ID, a.ID))
 }
 
+// NewerOffsetEvent is CompareOffsetEvents for values.
 func NewerOffsetEvent(a, b api.OffsetEvent) int { return CompareOffsetEvents(&a, &b) }
 
 // OffsetEvents merges the offset events of several instances, newest first. It keeps the most informative version of

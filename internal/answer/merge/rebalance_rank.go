@@ -130,7 +130,7 @@ func backfillDetail(r *api.Rebalance) rebalance.Detail {
 	return stored.Detail(0)
 }
 
-// endBits is the number of low bits in the result of Rebalance.detail that say how the rebalance ended.
+// endBits is the number of low bits in the result of rebalanceDetail that say how the rebalance ended.
 const endBits = 2
 
 // rebalanceDetail ranks versions of the same rebalance; higher is more informative. An instance with a shorter metadata history

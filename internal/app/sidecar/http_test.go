@@ -43,7 +43,7 @@ func TestManualURL(t *testing.T) {
 		c.ManualURL = test.setting
 		s, err := Start(c, "aaaaaaaaaaaaaaaaaaaaaa", "test", slog.New(slog.DiscardHandler))
 		require.NoError(t, err)
-		converted := convert.Incident(&incident.Incident{Peak: incident.Finding{Kind: "crashLoop"}}, time.Time{})
+		converted := convert.Incident(&incident.Incident{Peak: incident.Diagnosis{Kind: "crashLoop"}}, time.Time{})
 		ctx, stop := context.WithCancel(t.Context())
 		stop()
 		require.NoError(t, s.Wait(ctx))

@@ -36,7 +36,7 @@ func TestIncidents(t *testing.T) {
 		summary := fmt.Sprintf("%s is stuck at offset %d", group, fromSeconds)
 		c.View().Incidents.Adopt(&incident.Incident{
 			ID: fmt.Sprint(group, fromSeconds), Group: group, Problem: "progress", Start: start, SeenAt: end, End: end,
-			Outcome: outcome, Peak: incident.Finding{Kind: "stuck", Severity: severity, Summary: summary},
+			Outcome: outcome, Peak: incident.Diagnosis{Kind: "stuck", Severity: severity, Summary: summary},
 			Phases: []incident.Phase{{At: start, Kind: "stuck", Severity: severity, Summary: summary}},
 		})
 	}
@@ -99,7 +99,7 @@ func TestIncidents(t *testing.T) {
 		at := func(secondsAgo int64) int64 { return c.Now().UnixMilli() - 1000*secondsAgo }
 		c.View().Incidents.Adopt(&incident.Incident{
 			ID: "outage", Group: "billing", Problem: "progress", Start: at(200_000), SeenAt: at(199_000), End: at(199_000), Outcome: incident.Recovered,
-			Peak: incident.Finding{Kind: "noConsumers", Severity: "critical", Summary: "billing is dead"},
+			Peak: incident.Diagnosis{Kind: "noConsumers", Severity: "critical", Summary: "billing is dead"},
 			Phases: []incident.Phase{
 				{At: at(199_900), Kind: "stuck", Severity: "critical", Summary: "billing hangs"},
 				{At: at(199_700), Kind: "noConsumers", Severity: "critical", Summary: "billing has just died"},
@@ -108,7 +108,7 @@ func TestIncidents(t *testing.T) {
 		})
 		c.View().Incidents.Adopt(&incident.Incident{ // as an earlier release recorded it
 			ID: "storm", Group: "billing", Problem: "stability", Start: at(199_100), SeenAt: at(199_000), End: at(199_000), Outcome: incident.Recovered,
-			Peak: incident.Finding{Kind: "rebalanceStorm", Severity: "warning", Summary: "billing storms"}, Phases: make([]incident.Phase, 1),
+			Peak: incident.Diagnosis{Kind: "rebalanceStorm", Severity: "warning", Summary: "billing storms"}, Phases: make([]incident.Phase, 1),
 		})
 		for flags, want := range map[string]string{
 			"--at 199950s": "billing hangs", "--at 199800s": "Last diagnosis before .*: billing hangs", "--at 199050s": "^CRITICAL .* Peak billing is dead",

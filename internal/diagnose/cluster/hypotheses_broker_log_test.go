@@ -150,7 +150,7 @@ func TestBrokerLogCauses(t *testing.T) {
 		f := &report.Findings[0]
 		assert.Equal(t, cases[name].cause, f.Differential.Leading().Cause, name)
 		assert.Equal(t, engine.Warning, f.Severity, "%s: a line must not raise the severity", name)
-		fmt.Fprintf(&golden, "# %s\n  %s\n  %s\n", name, f.Answer.Why, f.Answer.Next)
+		fmt.Fprintf(&golden, "# %s\n  %s\n  %s\n", name, f.Answer().Why, f.Answer().Next)
 	}
 	ruletest.RequireFile(t, "testdata/broker-log-causes.txt", golden.String())
 }

@@ -72,7 +72,7 @@ func TestDiskCauses(t *testing.T) {
 		}
 		f := &found[0]
 		assert.Equal(t, cases[name].cause, f.Differential.Leading().Cause, name)
-		assert.Equal(t, cases[name].mustNotStart, !strings.Contains(strings.ToLower(" "+f.Answer.Next), " start "), "%s: %s", name, f.Answer.Next)
+		assert.Equal(t, cases[name].mustNotStart, !strings.Contains(strings.ToLower(" "+f.Answer().Next), " start "), "%s: %s", name, f.Answer().Next)
 		fmt.Fprintf(&golden, "# %s\n", name)
 		clustertest.WriteAnswer(&golden, f)
 	}
@@ -107,8 +107,8 @@ func TestDiskWithRoomIsNoSuspect(t *testing.T) {
 			f := &found[0]
 			assert.Equal(t, outages > 1, f.Kind == "brokerFlapping")
 			// A single outage has the cause brokerFailed, and therefore no suspects.
-			isSuspect := strings.Contains(f.Answer.Why, "full disk") || strings.Contains(f.Answer.Next, "df -i")
-			assert.Equal(t, test.isNearlyFull && outages > 1, isSuspect, "%s, %d outages: %s", name, outages, f.Answer.Why)
+			isSuspect := strings.Contains(f.Answer().Why, "full disk") || strings.Contains(f.Answer().Next, "df -i")
+			assert.Equal(t, test.isNearlyFull && outages > 1, isSuspect, "%s, %d outages: %s", name, outages, f.Answer().Why)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func (d *diagnosis) observation() incident.Observation {
 		}
 		s := f.Symptom(func(f *engine.Finding) (opensAfter, pending int64) { return f.OpensAfter(), d.pendingFor(f) })
 		// An explained finding about the cluster only counts the partitions of its cause, unless it had an incident before.
-		if d.Subject.Kind == subject.Cluster && !s.ExplainedBy.IsZero() {
+		if d.Subject.Kind == subject.Cluster && s.ExplainedBy != nil {
 			isOwn := func(i *incident.Incident) bool { return i.IsOpen() && i.Problem == s.Problem }
 			s.IsRoutine = !slices.ContainsFunc(d.View.Incidents.About(d.Subject), isOwn)
 		}

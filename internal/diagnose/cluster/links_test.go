@@ -35,7 +35,7 @@ func TestCauseAccountsForThePartition(t *testing.T) {
 			test.change(c)
 			c.Revise = cluster.ClearReplicationFacts // no running broker is at fault
 			report, _ := c.Checker().CheckSubject(subject.OfTopic(test.topic))
-			require.Equal(t, test.why, report.Findings[0].Answer.Why)
+			require.Equal(t, test.why, report.Findings[0].Answer().Why)
 			require.Len(t, c.Checker().CheckCluster().Findings, 1)
 		})
 	}

@@ -99,7 +99,7 @@ func TestOneTopicThatFillsSeveralBrokersIsOneProblem(t *testing.T) {
 	fill(2, "orders", 46*time.Minute)
 	fill(3, "orders", 10*time.Minute)
 	require.Equal(t, [][]kafka.NodeID{{1, 2, 3}}, roots())
-	assert.Contains(t, c.Checker().CheckCluster().Findings[0].Answer.Effects,
+	assert.Contains(t, c.Checker().CheckCluster().Findings[0].Answer().Effects,
 		"The same topic is filling brokers 2 and 3. Broker 3 has only about 10 min left.")
 	assert.Equal(t, []string{"critical diskFilling: broker 3 (effect of diskFilling)"}, c.Outlines(subject.OfBroker(3)))
 

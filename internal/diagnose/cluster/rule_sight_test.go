@@ -167,7 +167,7 @@ func TestLostQuorumIsTheAnswerAboutEveryNode(t *testing.T) {
 		assert.Equal(t, []string{"critical quorumLost: the cluster"}, c.Outlines(id), "%v", id)
 	}
 	assert.Empty(t, c.Outlines(subject.OfBroker(5)))
-	answer := c.Checker().CheckCluster().Findings[0].Answer
+	answer := c.Checker().CheckCluster().Findings[0].Answer()
 	assert.Equal(t, "Requests to the controllers time out. kraftside can no longer reach controller 8.", answer.Why)
 	assert.Equal(t, "Make sure that at least 2 of controllers 7, 8 and 9 are running. Do not restart a running broker.", answer.Next)
 }

@@ -2,11 +2,14 @@ package engine
 
 import (
 	"cmp"
+	"slices"
+
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
-	"slices"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // This file turns a finding's text into the parts of its short answer. An inquiry has already set those that depend on the causes.
@@ -29,20 +32,45 @@ func (d *Diagnosis) finishText(f *Finding) {
 	}
 	if !d.Brief {
 		f.Parts = d.partsOf(f)
-		f.Answer = f.Parts.Answer(now)
-		f.Instruction, f.Command = now.Finish(d.withPlatformNote(text.Remedy, text.Command)), d.CommandLine(text.Command)
-		f.Instruction = JoinSentences(f.Instruction, text.Command.Aside)
+		f.remedy, f.command = now.Finish(d.withPlatformNote(text.Remedy, text.Command)), d.CommandLine(text.Command)
+		f.remedy = JoinSentences(f.remedy, text.Command.Aside)
 	}
 	text.Impact = JoinSentences(text.Impact, f.ImpactDetail)
-	f.draft = *text
-	if f.Addendum.Summary != "" {
-		text.Summary += ". " + f.Addendum.Summary
-	}
-	text.Summary, text.Headline = now.Finish(text.Summary), now.Finish(text.Headline)
-	text.Evidence, text.Detail = now.Finish(JoinSentences(text.Impact, text.Evidence, text.Detail)), ""
-	text.Remedy = JoinSentences(f.Instruction, f.Command)
+	f.draft, f.now = *text, now
+	said := f.Statement()
+	text.Summary, text.Headline, text.Evidence, text.Detail = said.Summary, now.Finish(text.Headline), said.Evidence, ""
+	text.Remedy = said.FullRemedy()
 	f.PlaceEvidence = now.Finish(JoinSentences(f.PlaceEvidence, f.PlaceDetail))
 }
+
+// Statement returns what a finished finding says, for a reader at the time of the diagnosis. Every response, notification and incident
+// takes its text from here.
+func (f *Finding) Statement() api.Finding { return f.statement(f.now) }
+
+func (f *Finding) statement(date shortanswer.Dating) api.Finding {
+	summary := f.draft.Summary
+	if f.Addendum.Summary != "" {
+		summary += ". " + f.Addendum.Summary
+	}
+	return api.Finding{
+		Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence), Place: string(f.Place),
+		ExplainedBy: subject.FindingToAPI(f.ExplainedBy), Summary: date.Finish(summary),
+		Evidence: date.Finish(JoinSentences(f.draft.Impact, f.draft.Evidence, f.draft.Detail)), Remedy: f.remedy, Command: f.command, Parts: f.Parts,
+	}
+}
+
+// lastingStatement is like Statement, for a reader at any later time.
+func (f *Finding) lastingStatement() api.Finding {
+	s := f.statement(shortanswer.Absolute)
+	s.Parts, s.Remedy, s.Command = f.Parts.Lasting(), s.FullRemedy(), ""
+	if f.isReplay() { // its outlook and its remedy are momentary
+		s.Summary, s.Remedy = shortanswer.Absolute.Finish(f.draft.Summary), ""
+	}
+	return s
+}
+
+// Answer words the parts of a finished finding.
+func (f *Finding) Answer() shortanswer.Answer { return f.Parts.Answer(f.now) }
 
 func (d *Diagnosis) partsOf(f *Finding) (all shortanswer.Parts) {
 	text := &f.Text

@@ -43,7 +43,8 @@ func (s Severity) Compare(other Severity) int {
 	return cmp.Compare(slices.Index(order, other), slices.Index(order, s))
 }
 
-// Finding is one problem with a subject, or one notable fact about it. api.Finding documents the fields. A rule
+// Finding is a rule's draft of an api.Finding, which documents the fields. Statement returns the result.
+// A rule
 // leaves Kind and the text to Diagnosis.Add, and Confidence too if the finding is certain. Messages stays unknown unless the
 // rule proves a count.
 type Finding struct {
@@ -62,14 +63,11 @@ type Finding struct {
 	Background    bool
 	Text          wording.Diagnosis
 	Parts         shortanswer.Parts
-	Answer        shortanswer.Answer
 	Differential  *rootcause.Result
 	Comparison    *rootcause.Comparison
 	Place         rootcause.Place
 	PlaceEvidence string
 	Exception     string
-	Instruction   string
-	Command       string
 	Ignored       bool
 	ClientEvent   int
 	Pods          *podfacts.Reference
@@ -128,6 +126,10 @@ type Intermediate struct {
 	RuleText wording.Diagnosis
 	// draft is Text before finishText has worded its times and added the addendum's summary.
 	draft wording.Diagnosis
+	// remedy and command are the two halves of the finished Text.Remedy.
+	remedy, command string
+	// now words the times for a reader at the time of the diagnosis.
+	now shortanswer.Dating
 	// SharedID is like rootcause.Candidate.SharedID, for a finding that names its own cause.
 	SharedID string
 	// OffsetEvent is the offset event that the finding reports, if any.
@@ -146,9 +148,6 @@ type Intermediate struct {
 func (f *Finding) Ignore() {
 	f.Severity, f.Ignored, f.isMuted = Info, f.Severity == Critical, true
 }
-
-// Outlook returns the sentence, without a final period, that says how much harm can still be prevented, or "".
-func (f *Finding) Outlook() string { return f.Addendum.Summary }
 
 // isReplay reports whether the finding is about an unfinished replay.
 func (f *Finding) isReplay() bool { return f.OffsetEvent != nil && f.Addendum.Summary != "" }

@@ -103,7 +103,7 @@ func (f *Finding) Link(cause *Finding, afterward string) {
 	f.What, f.Why, f.Next, f.Text = "", nil, "", f.RuleText
 	f.Why.Add(shortanswer.Why, shortanswer.Essential, reason)
 	f.Text.LeadWith(reason)
-	f.Text.Remedy, f.Text.Command = JoinSentences(f.Cause.Answer.Next, afterward), kafkacmd.Command{}
+	f.Text.Remedy, f.Text.Command = JoinSentences(f.Cause.Answer().Next, afterward), kafkacmd.Command{}
 }
 
 // MaxVictims limits the groups that a finding names.

@@ -9,22 +9,11 @@ import (
 // Symptom returns the finding in the form that the incident log takes. timing is called only for a problem, and returns the values of
 // incident.Symptom.OpensAfter and Pending.
 func (f *Finding) Symptom(timing func(*Finding) (opensAfter, pending int64)) incident.Symptom {
-	lasting, later := f.Parts.Lasting(), shortanswer.Absolute
 	s := incident.Symptom{
-		Finding: incident.Finding{
-			Kind: string(f.Kind), Severity: string(f.Severity), Confidence: string(f.Confidence),
-			Summary: later.Finish(f.draft.Summary), Evidence: later.Finish(JoinSentences(f.draft.Impact, f.draft.FullEvidence())),
-			Remedy: f.Text.Remedy, Alternatives: f.Differential.Prose(), Place: string(f.Place), IsAfterRepair: f.IsAfterRepair,
-			ExplainedBy: f.ExplainedBy, Parts: lasting, Answer: lasting.Answer(later),
-		},
-		Current: f.Parts, YieldsTo: f.YieldsTo,
+		Diagnosis: incident.Diagnosis{Finding: f.lastingStatement(), Alternatives: f.Differential.Prose(), IsAfterRepair: f.IsAfterRepair},
+		Current:   f.Parts, YieldsTo: f.YieldsTo,
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
 		Persists: (f.Persists || f.Rule.IsOutageEffect) && !f.isMuted, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
-	}
-	if f.isReplay() { // its remedy is momentary
-		s.Remedy = ""
-	} else if f.Addendum.Summary != "" {
-		s.Summary += ". " + f.Addendum.Summary
 	}
 	if s.IsProblem() {
 		s.OpensAfter, s.Pending = timing(f)
@@ -47,7 +36,7 @@ func (f *Finding) Symptom(timing func(*Finding) (opensAfter, pending int64)) inc
 func (d *Diagnosis) FinishPast() {
 	for i := range d.Findings {
 		f := &d.Findings[i]
-		f.draft = f.Text
+		f.draft, f.remedy = f.Text, f.Text.Remedy
 		f.Parts.Add(shortanswer.What, shortanswer.Essential, f.Text.Summary)
 		f.Parts.Add(shortanswer.Where, shortanswer.Essential, f.Place.Sentence())
 		f.Parts.Add(shortanswer.Why, shortanswer.Essential, f.Text.Evidence)

@@ -44,7 +44,7 @@ func TestRewordingKeepsTheCauseOnThePage(t *testing.T) {
 			c.change(d)
 			d.run()
 			assert.Contains(t, pageOf(d).Evidence, clause)
-			assert.Contains(t, d.observation().Symptoms[0].Answer.Why, clause)
+			assert.Contains(t, shortanswer.Parts(d.observation().Symptoms[0].Parts).Reason(shortanswer.Absolute), clause)
 		})
 		t.Run("rule/"+name, func(t *testing.T) {
 			d, cause := changeLog{}.play(t), reword("the log was truncated.")
@@ -61,9 +61,9 @@ func TestIncidentKeepsAbsoluteTimes(t *testing.T) {
 	d := c.play(t)
 	c.change(d)
 	d.run()
-	require.Regexp(t, `That was .* ago, when the problem began\.`, d.Findings[0].Answer.Why)
+	require.Regexp(t, `That was .* ago, when the problem began\.`, d.Findings[0].Answer().Why)
 	stored := d.observation().Symptoms[0].Finding
-	for _, text := range []string{stored.Answer.Why, stored.Evidence, stored.Parts.Reason(shortanswer.Absolute)} {
+	for _, text := range []string{stored.Evidence, shortanswer.Parts(stored.Parts).Reason(shortanswer.Absolute)} {
 		assert.Regexp(t, `That was at \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC, when the problem began\.`, text)
 	}
 }

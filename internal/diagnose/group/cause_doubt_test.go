@@ -108,7 +108,7 @@ var doubtCases = map[string]causeCase{
 func TestSharedAddressKeepsTheRotatedPasswordFirst(t *testing.T) {
 	f := doubtCases["a password is rotated behind NAT"].check(t)
 	assert.Equal(t, "Unknown, but possibly a SCRAM credential change. If the failed authentications from 10.0.0.1 are this group's, "+
-		"a likely cause is that the SCRAM-SHA-256 credential of user app was rewritten.", f.Answer.Why)
+		"a likely cause is that the SCRAM-SHA-256 credential of user app was rewritten.", f.Answer().Why)
 }
 
 func TestRecoveredCoordinatorIsNotBlamed(t *testing.T) {
@@ -141,16 +141,16 @@ func TestAnswerKeepsTheIncidentsCause(t *testing.T) {
 			d.incidents = new(incident.Log)
 			d.incidents.Adopt(&incident.Incident{
 				ID: "1", Group: d.ID, Problem: incident.Progress, Start: now - onsetAgo, SeenAt: now, Phases: make([]incident.Phase, 1),
-				Peak: incident.Finding{Kind: "stuck", Cause: cause},
+				Peak: incident.Diagnosis{Kind: "stuck", Cause: cause},
 			})
 		}}.check(t)
 	}
 	f := after("accessRevoked", haltUnobserved)
 	assert.Equal(t, "accessRevoked", f.Differential.Candidates[0].Cause)
-	assert.Contains(t, f.Answer.Why, "Earlier evidence in this incident supported an ACL change.")
+	assert.Contains(t, f.Answer().Why, "Earlier evidence in this incident supported an ACL change.")
 	assert.Contains(t, f.YieldsTo, "accessRevoked")
 
 	f = after("accessRevoked", haltAll)
-	assert.NotContains(t, f.Answer.Why, "ACL", "the metadata log rules it out")
+	assert.NotContains(t, f.Answer().Why, "ACL", "the metadata log rules it out")
 	assert.NotContains(t, f.YieldsTo, "accessRevoked")
 }

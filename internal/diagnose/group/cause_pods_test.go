@@ -105,7 +105,7 @@ func TestPodCauses(t *testing.T) {
 	for name, c := range podCases {
 		t.Run(name, func(t *testing.T) {
 			f := c.check(t)
-			assert.Contains(t, f.Answer.Next, c.next)
+			assert.Contains(t, f.Answer().Next, c.next)
 			assert.Equal(t, c.step, stepOf(f.Pods))
 		})
 	}
@@ -132,7 +132,7 @@ func TestReconsiderAgreesWithInquiry(t *testing.T) {
 			assert.Equal(t, want.Severity, got.Severity)
 			assert.Equal(t, want.Differential.Candidates[0].Cause, got.Candidates[0].Cause)
 			if want.Pods != nil {
-				assert.Equal(t, want.Answer.Next, got.Next)
+				assert.Equal(t, want.Answer().Next, got.Next)
 			}
 		})
 	}
@@ -140,7 +140,7 @@ func TestReconsiderAgreesWithInquiry(t *testing.T) {
 
 func TestNoRestartWhilePodsCannotStart(t *testing.T) {
 	next := func(change func(*diagnosis)) string {
-		return causeCase{change: change, leads: "offsetNotReset"}.check(t).Answer.Next
+		return causeCase{change: change, leads: "offsetNotReset"}.check(t).Answer().Next
 	}
 	mayBeAhead := reporting(haltAll, clientfacts.OutOfRange, past(0, 0))
 	require.Regexp(t, `^Compare the committed offsets`, next(mayBeAhead))

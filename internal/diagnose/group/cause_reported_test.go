@@ -153,7 +153,7 @@ func TestCrashAfterLongSilenceMayBeOld(t *testing.T) {
 		return reporting(emptied, facts.Failed, fatal, single, undated, func(_ *diagnosis, e *facts.Event) { e.Last = now - silence })
 	}
 	causeCase{change: after(5 * hour), leads: "crashed"}.check(t)
-	assert.Contains(t, causeCase{change: after(2 * day)}.check(t).Answer.Why, "If the logged error is recent")
+	assert.Contains(t, causeCase{change: after(2 * day)}.check(t).Answer().Why, "If the logged error is recent")
 }
 
 func TestLoggedDenialIsLinkedToTheDeletedACL(t *testing.T) {

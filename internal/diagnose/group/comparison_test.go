@@ -248,7 +248,7 @@ func TestComparison(t *testing.T) {
 			}
 			assert.Equal(t, c.suspects, strings.Join(suspects, " "))
 			require.NotNil(t, f.Comparison)
-			fmt.Fprintf(&golden, "# %s\n  why: %s\n  next: %s\n  facts: %s\n", name, f.Answer.Why, engine.JoinSentences(f.Answer.Next, f.Answer.Command),
+			fmt.Fprintf(&golden, "# %s\n  why: %s\n  next: %s\n  facts: %s\n", name, f.Answer().Why, engine.JoinSentences(f.Answer().Next, f.Answer().Command),
 				engine.JoinSentences(f.Comparison.Scope, f.Comparison.Change, f.Comparison.Outcome))
 		})
 	}

@@ -38,7 +38,7 @@ func TestNoMessageIsBlamedUnlessOthersSucceed(t *testing.T) {
 			for _, edits := range [][]eventEdit{{past(0, 0)}, {past(0, 0), fatal}, {past(0, 0), withoutOffset}} {
 				t.Run(name+"/"+string(kind), func(t *testing.T) {
 					f := causeCase{change: reporting(change, kind, edits...), leads: "application", open: "badRecord"}.check(t)
-					assert.NotContains(t, f.Text.Remedy+f.Answer.Next, "dead letter")
+					assert.NotContains(t, f.Text.Remedy+f.Answer().Next, "dead letter")
 				})
 			}
 		}

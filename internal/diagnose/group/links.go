@@ -88,7 +88,7 @@ func (d *diagnosis) beganWith(f, outage *engine.Finding, unavailable partitions)
 	latest := d.incidents.Latest(d.ID, f.Kind.Problem())
 	isOpen := latest != nil && latest.IsOpen()
 	if outage.Since == 0 { // the problem is earlier if it was diagnosed while no outage explained it
-		return !isOpen || latest.Peak.Kind != string(f.Kind) || !latest.Peak.ExplainedBy.IsZero()
+		return !isOpen || latest.Peak.Kind != string(f.Kind) || latest.Peak.ExplainedBy != nil
 	}
 	began := f.Since
 	if began == 0 && isOpen {

@@ -18,7 +18,7 @@ func TestOffsetsSkipped(t *testing.T) {
 			restart(d)
 			d.incidents = new(incident.Log)
 			d.incidents.Adopt(&incident.Incident{
-				ID: "i", Group: "g", Start: now - beganAgo, End: now - minute, Peak: incident.Finding{Severity: "critical"}, Phases: make([]incident.Phase, 1),
+				ID: "i", Group: "g", Start: now - beganAgo, End: now - minute, Peak: incident.Diagnosis{Severity: "critical"}, Phases: make([]incident.Phase, 1),
 			})
 		}
 	}

@@ -10,6 +10,7 @@ func OfIncident(i *api.Incident) ID {
 	return FromAPI(i.Subject)
 }
 
+// ToAPI returns nil for a group.
 func ToAPI(id ID) *api.Subject {
 	if id.IsGroup() {
 		return nil
@@ -25,6 +26,7 @@ func FromAPI(s *api.Subject) ID {
 	return ID{Kind: Kind(s.Kind), Name: s.Name}
 }
 
+// FindingToAPI returns nil for the zero value.
 func FindingToAPI(f Finding) *api.FindingID {
 	if f.IsZero() {
 		return nil
@@ -32,6 +34,7 @@ func FindingToAPI(f Finding) *api.FindingID {
 	return &api.FindingID{Subject: api.Subject{Kind: string(f.Subject.Kind), Name: f.Subject.Name}, Kind: f.Kind}
 }
 
+// FindingFromAPI is the inverse of FindingToAPI.
 func FindingFromAPI(id *api.FindingID) Finding {
 	if id == nil {
 		return Finding{}

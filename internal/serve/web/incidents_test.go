@@ -21,7 +21,7 @@ func (s *scenario) observed(by kafka.NodeID, group, kind, severity string, from,
 	i := &incident.Incident{
 		ID: fmt.Sprint(group, from), Group: group, Problem: "progress", Outcome: outcome,
 		Start: start, SeenAt: start + int64(from-until)*60_000,
-		Peak:   incident.Finding{Kind: kind, Severity: severity, Confidence: "certain", Summary: group + " is " + kind},
+		Peak:   incident.Diagnosis{Kind: kind, Severity: severity, Confidence: "certain", Summary: group + " is " + kind},
 		Phases: []incident.Phase{{At: start, Kind: kind, Severity: severity, Summary: group + " is " + kind}},
 		Impact: incident.Impact{Waiting: int64(from)},
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
-// Answer is a selection of Parts in words. Names from Kafka are escaped. All fields but What may be empty.
+// Answer is a selection of Parts in words, and the form in which release 0.5.0 stored them.
+// Names from Kafka are escaped. All fields but What may be empty.
 type Answer struct {
 	// What is a sentence without a final period.
 	What string `cbor:"What,omitempty"`

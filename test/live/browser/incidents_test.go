@@ -21,7 +21,7 @@ func TestIncidents(t *testing.T) {
 		summary := group + " is stuck at offset 1200 of orders 0, although messages are waiting"
 		return &incident.Incident{
 			ID: fmt.Sprint(fromMinutes), Group: group, Problem: "progress", Start: start, SeenAt: seen,
-			Peak:   incident.Finding{Kind: "stuck", Severity: severity, Summary: summary, Remedy: "Check the consumer's log"},
+			Peak:   incident.Diagnosis{Kind: "stuck", Severity: severity, Summary: summary, Remedy: "Check the consumer's log"},
 			Phases: []incident.Phase{{At: start, Kind: "stuck", Severity: severity, Summary: summary}},
 		}
 	}

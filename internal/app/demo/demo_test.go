@@ -115,6 +115,7 @@ func (s sequences) String() string {
 // Every hash that Kafka's dump tool finds in the recording is compared exactly once, and is explained by a metadata
 // image.
 func TestEveryHash(t *testing.T) {
+	sampling.Skip(t)
 	r := open(t)
 	types := map[groups.Type]int{groups.Consumer: 3, groups.Share: 11, groups.Streams: 17}
 	var compared []StoredHash
@@ -134,6 +135,7 @@ func TestEveryHash(t *testing.T) {
 
 // TestStore checks that the store holds the state at the end of the recording.
 func TestStore(t *testing.T) {
+	sampling.Skip(t)
 	r, dir := open(t), t.TempDir()
 	p, err := New(r, Options{StoreDir: dir})
 	require.NoError(t, err)
@@ -165,6 +167,7 @@ func described(v *pipeline.View) (all []pipeline.Group) {
 // TestMismatch checks that a wrong hash in the log is reported. The batch is re-encoded, so the record stays
 // well-formed.
 func TestMismatch(t *testing.T) {
+	sampling.Skip(t)
 	r := open(t)
 	var last StoredHash
 	for _, h := range r.Hashes {

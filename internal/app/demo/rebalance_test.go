@@ -14,10 +14,12 @@ import (
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // Every epoch bump in the recording must be explained, and causes that the records prove must be reported as certain.
 func TestEveryRebalance(t *testing.T) {
+	sampling.Skip(t)
 	settled := make(map[rebalance.ID]*rebalance.Rebalance)
 	p, err := New(open(t), Options{})
 	require.NoError(t, err)

@@ -17,6 +17,7 @@ import (
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/test/harness/recorded"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -54,6 +55,7 @@ func startDemoWith(t *testing.T, flags demoFlags) runningDemo {
 
 // A demo that stops early shows nothing that was recorded later.
 func TestDemoUntil(t *testing.T) {
+	sampling.Skip(t)
 	d := startDemoWith(t, demoFlags{until: 4 * time.Minute})
 	server := " --server " + demoURL.FindString(d.nextSteps)
 	require.Contains(t, d.story, "Broker 3 starts in rack-4")

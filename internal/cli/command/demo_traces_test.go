@@ -15,10 +15,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // The demo sends only traces, prints exactly their IDs, and links to the trace that the manual shows.
 func TestDemoTraces(t *testing.T) {
+	sampling.Skip(t)
 	var mu sync.Mutex
 	spans := make(map[string][]string) // by trace ID
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {

@@ -11,12 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/cli"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // TestTutorial runs each command in the tutorial against the demo, and compares its output with the tutorial's. An example
 // that ends with an ellipsis shows only the first lines. Once the tutorial restarts the demo with --until, the commands run
 // against that moment. Run the test with -rewrite to update the tutorial.
 func TestTutorial(t *testing.T) {
+	sampling.Skip(t)
 	const path = "../../../docs/getting-started.md"
 	page, err := os.ReadFile(path)
 	require.NoError(t, err)

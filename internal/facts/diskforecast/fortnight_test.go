@@ -18,6 +18,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
@@ -248,6 +249,7 @@ func severityOf(shared engine.Shared, now int64, reading readings.Disk) diagnose
 // All 174 that fill page, and name the filler. One page comes only 25 min ahead, and one disk pages again after 8 h. One traffic surge
 // is too weak to fill its disk, which fails the test.
 func TestFortnight(t *testing.T) {
+	sampling.Skip(t)
 	for _, s := range scenarios {
 		var pages, warnings, listings, late, named int
 		for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // sample is an entry that a library logs. The top of testdata/phrases.txt describes the fields.
@@ -95,6 +97,7 @@ func isTaken(t *testing.T, samples []sample, library, text string, isExact bool)
 }
 
 func TestPhrases(t *testing.T) {
+	sampling.Skip(t)
 	indexOnce.Do(indexPhrases)
 	samples := loadSamples(t)
 	for _, s := range samples {

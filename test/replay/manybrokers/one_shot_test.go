@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/app/sidecar"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -36,6 +37,7 @@ func (c *cluster) look(id string) (g api.Group, otherStatus int) {
 }
 
 func TestOneShotReadsOtherGroupsOnlyForAProblem(t *testing.T) {
+	sampling.Skip(t)
 	eachCluster(t, []int{100}, func(t *testing.T, c *cluster) {
 		c.stalled = name(1)
 		for range 8 {

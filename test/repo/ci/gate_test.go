@@ -22,6 +22,7 @@ var essentialTests = map[string]string{
 	"internal/cli/command/pods_properties_test.go":      "TestPodProperties",
 	"internal/diagnose/topic/fortnight_traffic_test.go": "TestTopicFortnight",
 	"internal/alerting/alerts/fortnight_test.go":        "TestFortnight",
+	"internal/facts/diskforecast/fortnight_test.go":     "TestFortnight",
 	"test/live/e2e/admin_access_test.go":                "TestAdminAccess",
 	"test/live/e2e/admin_clients_test.go":               "TestAdminClients",
 	"test/live/e2e/admin_test.go":                       "TestAdmin",

@@ -63,12 +63,15 @@ func (q *inquiry) problemForPods() *Problem {
 }
 
 // podsExplain is true if the pods show a cause of the finding. They show at most one.
-var podsExplain = infer.NewQuestion(infer.PodStatus, func(q *inquiry) fact {
+var podsExplain = infer.NewQuestion(infer.PodStatus, (*inquiry).causeInPods)
+
+// causeInPods is empty for a fault in the cluster or the traffic, of which failing pods are only an effect.
+func (q *inquiry) causeInPods() fact {
 	if q.pods == nil || q.Finding.Place == inCluster || q.Finding.Place == inTraffic {
 		return fact{}
 	}
 	return q.pods.explain()
-})
+}
 
 func (p *podInquiry) explain() fact {
 	switch {

@@ -54,7 +54,7 @@ func DiagnoseWithPods(e *Earlier, pods *podfacts.Facts) Conclusion {
 	f := &engine.Finding{Kind: e.Kind, Severity: e.Severity, Place: e.Place, ClientEvent: e.ClientEvent}
 	q := inquireAfterward(f)
 	q.Symptom, q.pods, q.Pods = e.Symptom, &podInquiry{pods, &e.Problem}, podsExplain
-	q.Memory.SetAnswer(podsExplain, q.pods.explain())
+	q.Memory.SetAnswer(podsExplain, q.causeInPods())
 	if e.Place == inApplication || e.Place == inApplicationOrNetwork { // neither is stated while the coordinator may be failing
 		q.Memory.SetAnswer(coordinatorFails, infer.Refuted(""))
 	}

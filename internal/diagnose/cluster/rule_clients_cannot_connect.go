@@ -83,8 +83,8 @@ func (d *diagnosis) checkClientsCannotConnect() {
 	d.Add(f, text)
 }
 
-// isReporterInformed reports whether the instance that should report the cluster exchanges readings. Otherwise it may run an
-// earlier release, and the groups must keep their own notifications.
+// isReporterInformed reports whether the instance that should report the cluster exchanges readings. Otherwise it may be missing or
+// have another protocol version, and the groups must keep their own notifications.
 func (d *diagnosis) isReporterInformed() bool {
 	v := d.View
 	for b := range v.Image.Cluster().Brokers() {

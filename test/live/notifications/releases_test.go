@@ -43,7 +43,7 @@ func TestMixedReleases(t *testing.T) {
 	sets := []*scenario{
 		s.withSidecars("earlier-first", earlier, current, current), s.withSidecars("current-first", current, earlier, earlier), upgraded,
 	}
-	assert.Contains(t, status(t, current, sets[0].sidecars[2]), "broker 1 at 127.0.0.1: its sidecar runs an older, incompatible release")
+	assert.Contains(t, status(t, current, sets[0].sidecars[2]), "broker 1: its sidecar runs an older, incompatible release")
 	assert.Contains(t, status(t, current, sets[0].sidecars[1]), "the instance runs an older, incompatible release")
 	assert.Contains(t, status(t, earlier, sets[0].sidecars[1]), "this sidecar runs an incompatible release")
 	time.Sleep(2 * notifyFor)

@@ -234,9 +234,12 @@ func TestNotes(t *testing.T) {
 	defer func(zone *time.Location) { time.Local = zone }(time.Local)
 	time.Local = time.UTC
 	const wanted = "the log of billing-1 (10.0.0.1)."
+	const isNotText = "app.log is not UTF-8 text with LF or CRLF line endings. Pass a log or a thread dump, " +
+		"which may be gzipped or in a zip or tar archive."
 	for log, want := range map[string]string{
 		"":                                "app.log is empty.",
-		"PK\x03\x04\x00\x00\x00":          "app.log is not text, or is UTF-16 without a byte order mark. Pass a log or a thread dump in UTF-8, which may be gzipped or in a zip or tar archive.",
+		"PK\x03\x04\x00\x00\x00":          isNotText,
+		"INFO a\rINFO b\r":                isNotText,
 		once(now, joinOf("1", "audit")):   "app.log was ignored, because it is from group audit. Pass " + wanted,
 		once(now, joinOf("2", "billing")): "app.log is from billing-2 (10.0.0.2), which owns none of the affected partitions. Pass " + wanted,
 		"%3|1798848000.000|FAIL|audit#consumer-1| x": "app.log was ignored, because it is from client audit, which is not a member. Pass " + wanted,

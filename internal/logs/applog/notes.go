@@ -44,7 +44,7 @@ func (n *notes) aboutFile(f *file) string {
 	name := humanize.Escape(f.name)
 	switch {
 	case f.IsBinary:
-		return name + " is not text, or is UTF-16 without a byte order mark. Pass a log or a thread dump in UTF-8, " +
+		return name + " is not UTF-8 text with LF or CRLF line endings. Pass a log or a thread dump, " +
 			"which may be gzipped or in a zip or tar archive."
 	case !slices.ContainsFunc(n.logs.streams, func(s *stream) bool { return s.file == f && (s.entries > 0 || s.isReal) }):
 		return name + " is empty."

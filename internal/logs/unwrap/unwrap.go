@@ -27,7 +27,7 @@ type Line struct {
 
 // Summary says what Read could not do.
 type Summary struct {
-	// IsBinary is set if the input is not text, so that nothing was read.
+	// IsBinary is set if the input is not text with line feeds, so that nothing was read.
 	IsBinary bool
 	// LacksMessages is set for a table in which no column is known to hold the messages. It was read as text.
 	LacksMessages bool
@@ -59,7 +59,7 @@ func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
 	}
 	r.input.Reset(&stickyReader{r: text})
 	sample, _ := r.input.Peek(sampleSize) // the last read returns the error
-	if isBinary(sample) {
+	if isBinary(sample) || lacksLineFeeds(sample) {
 		return Summary{IsBinary: true}, nil
 	}
 	r.sorter.reset(take)
@@ -97,6 +97,11 @@ func isBinary(sample []byte) bool {
 	start := bytes.TrimLeft(sample[:min(len(sample), 512)], "\x00")
 	zeros := bytes.Count(start, []byte{0})
 	return zeros > 1 && (20*zeros > len(start) || !utf8.Valid(start[:len(start)/2]))
+}
+
+// lacksLineFeeds reports whether the lines end with carriage returns alone, which would make the whole log one line.
+func lacksLineFeeds(sample []byte) bool {
+	return bytes.Count(sample, []byte("\r")) > 1 && !bytes.Contains(sample, []byte("\n"))
 }
 
 // layout is what tools have added to the lines of a text.

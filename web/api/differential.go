@@ -1,5 +1,7 @@
 package api
 
+import "slices"
+
 // Differential is the result of testing the candidate causes of a finding against the evidence.
 type Differential struct {
 	// Symptom is "stalled", "slow", "cannotJoin", "rebalancing", "repeating" or "skipping".
@@ -39,4 +41,11 @@ func (f *Finding) SharedCause() string {
 		return ""
 	}
 	return f.Differential.SharedID
+}
+
+// Supports reports whether a cause is among the supported causes of the finding.
+func (f *Finding) Supports(cause string) bool {
+	d := f.Differential
+	isSupported := func(c Candidate) bool { return c.Cause == cause && c.Verdict == "supported" }
+	return d != nil && (d.Cause != nil && *d.Cause == cause || slices.ContainsFunc(d.Candidates, isSupported))
 }

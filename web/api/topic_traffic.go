@@ -36,3 +36,8 @@ type LeaderSize struct {
 
 // LeaderSizes maps topic names to their measured sizes.
 type LeaderSizes map[string]LeaderSize
+
+// IsKnown reports whether the rate and the time of the last write are known. t may be nil.
+func (t *TopicTraffic) IsKnown() bool {
+	return t != nil && t.MessagesPerSecond != nil && t.LastWriteMinAgeMs != nil
+}

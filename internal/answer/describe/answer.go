@@ -8,7 +8,6 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/diagnose/group"
-	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -146,7 +145,7 @@ func otherProblems(lead *api.Finding, others []api.Finding, date shortanswer.Dat
 		f := &others[i]
 		problem := diagnose.Kind(f.Kind).Problem()
 		isOtherLoss := incident.IsLoss(problem) != incident.IsLoss(leadProblem)
-		hasOwnCause := causeOf(f) != "" && !Supports(lead, causeOf(f))
+		hasOwnCause := causeOf(f) != "" && !lead.Supports(causeOf(f))
 		if f.Severity == string(diagnose.Info) || !isOtherLoss && !hasOwnCause && f.Differential != nil || len(all) == maxAlso {
 			continue
 		}
@@ -157,12 +156,6 @@ func otherProblems(lead *api.Finding, others []api.Finding, date shortanswer.Dat
 		all = append(all, sentence)
 	}
 	return all
-}
-
-// Supports reports whether a cause is among the supported causes of the finding.
-func Supports(f *api.Finding, cause string) bool {
-	isSupported := func(c api.Candidate) bool { return c.Cause == cause && c.Verdict == string(rootcause.Supported) }
-	return causeOf(f) == cause || f.Differential != nil && slices.ContainsFunc(f.Differential.Candidates, isSupported)
 }
 
 // causeOf returns [api.Differential.Cause], or "".

@@ -3,7 +3,7 @@ package answer
 import (
 	"slices"
 
-	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
@@ -32,7 +32,7 @@ func trafficRows(topic *api.Topic) [][]string {
 		return nil
 	}
 	return [][]string{
-		{"rate", writeRateText(topic.Traffic)}, {"last write", describe.LastWrite(topic.Traffic)}, {"size", topicSizeText(topic.Size)},
+		{"rate", writeRateText(topic.Traffic)}, {"last write", traffic.DescribeLastWrite(topic.Traffic)}, {"size", topicSizeText(topic.Size)},
 	}
 }
 

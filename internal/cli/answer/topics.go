@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/topichash"
@@ -81,7 +81,7 @@ func (a *Topics) hashes(h *api.TopicHash) []string {
 func (a *Topics) row(t *display.Text, topic *api.Topic, showsTraffic bool) []string {
 	row := []string{humanize.Name(topic.Name), strconv.Itoa(len(topic.Partitions))}
 	if showsTraffic {
-		row = append(row, writeRateText(topic.Traffic), describe.LastWrite(topic.Traffic), topicSizeText(topic.Size))
+		row = append(row, writeRateText(topic.Traffic), traffic.DescribeLastWrite(topic.Traffic), topicSizeText(topic.Size))
 	}
 	if a.hasHashColumns(t, showsTraffic) {
 		row = append(row, a.hashes(&topic.Hash)...)

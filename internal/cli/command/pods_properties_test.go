@@ -18,7 +18,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/app/demo"
 	"github.com/kraftside/kraftside/internal/app/demo/recordedpods"
 	"github.com/kraftside/kraftside/internal/app/demo/recording"
@@ -120,7 +119,7 @@ func checkPodClaims(t *testing.T, input, causes string, plain, got *answer.Expla
 		}
 		assert.False(t, hasPodCause, "%s: the pods prove no cause", input)
 		for _, other := range others {
-			assert.True(t, describe.Supports(other.Diagnosis.Problem(), *f.Differential.Cause), "%s: %s", input, f.Summary)
+			assert.True(t, other.Diagnosis.Problem().Supports(*f.Differential.Cause), "%s: %s", input, f.Summary)
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/convert"
-	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
@@ -18,7 +17,7 @@ import (
 func (w *Workload) problemOf(g *api.Group, f *api.Finding) *group.Problem {
 	p := &group.Problem{
 		Kind: diagnose.Kind(f.Kind), Severity: diagnose.Severity(f.Severity), Symptom: symptomOf(f), Now: w.Now, Until: w.Until,
-		HasLostMembers: describe.Supports(f, "membersLost"),
+		HasLostMembers: f.Supports("membersLost"),
 	}
 	if g == nil {
 		return p

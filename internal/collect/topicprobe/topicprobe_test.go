@@ -13,7 +13,6 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/convert"
-	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
@@ -138,9 +137,9 @@ func TestSampledRates(t *testing.T) {
 		for range 3 {
 			got := s.Traffic(t.Context(), c.view, c.topics[:3])
 			require.InDelta(t, 20, *got[0].MessagesPerSecond, 0.01)
-			require.Equal(t, "within 3 s", describe.LastWrite(got[0]))
+			require.Equal(t, "within 3 s", traffic.DescribeLastWrite(got[0]))
 			require.Zero(t, *got[1].MessagesPerSecond)
-			require.Equal(t, "none in 3 s", describe.LastWrite(got[1]))
+			require.Equal(t, "none in 3 s", traffic.DescribeLastWrite(got[1]))
 			require.Equal(t, &api.TopicTraffic{Problem: string(traffic.Denied)}, got[2])
 		}
 		require.Equal(t, 2, c.brokers[1].requests)

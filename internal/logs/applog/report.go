@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/answer/describe"
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -116,7 +115,7 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 			o.thread.Source = sourceName(o.stream, withText)
 			// A working consumer is in its handler now and then too.
 			f := d.Problem()
-			mayBeWorking := f == nil || !describe.Supports(f, "application") && !o.thread.IsLasting
+			mayBeWorking := f == nil || !f.Supports("application") && !o.thread.IsLasting
 			if r.logs.isAlone {
 				mayBeWorking = !o.thread.IsLasting
 			}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
@@ -71,26 +71,26 @@ const recentWrite = 5 * 60_000
 
 // Check returns results for Facts.Checked, about the users of the topic that no group shows.
 func (d *DeletedTopic) Check() (all []api.SafetyCheck) {
-	topic, traffic := "topic "+humanize.Name(d.Name), d.Traffic
+	topic, seen := "topic "+humanize.Name(d.Name), d.Traffic
 	switch {
 	case kafka.IsStateTopic(d.Name):
 		return []check{unsafe(messages, "Kafka keeps its own state in "+topic, "do not delete it")}
-	case d.IsEmpty && (traffic == nil || traffic.LastWriteMaxAgeMs == nil):
+	case d.IsEmpty && (seen == nil || seen.LastWriteMaxAgeMs == nil):
 		return []check{safe(writes, topic+" is empty")}
-	case traffic == nil || traffic.LastWriteMinAgeMs == nil:
+	case seen == nil || seen.LastWriteMinAgeMs == nil:
 		text := "it is not known whether producers still write to " + topic
-		if traffic != nil && traffic.Problem != "" {
-			text += ": " + humanize.Escape(traffic.Problem)
+		if seen != nil && seen.Problem != "" {
+			text += ": " + humanize.Escape(seen.Problem)
 		}
 		all = append(all, unknown(writes, text, "confirm that its producers have stopped"))
-	case traffic.LastWriteMaxAgeMs != nil && *traffic.LastWriteMinAgeMs < recentWrite:
-		all = append(all, unsafe(writes, topic+" is still in use. Its last write was "+describe.LastWrite(traffic),
+	case seen.LastWriteMaxAgeMs != nil && *seen.LastWriteMinAgeMs < recentWrite:
+		all = append(all, unsafe(writes, topic+" is still in use. Its last write was "+traffic.DescribeLastWrite(seen),
 			"stop its producers, and wait for "+humanize.Seconds(recentWrite)))
-	case *traffic.LastWriteMinAgeMs < recentWrite:
-		all = append(all, unknown(writes, "kraftside has watched "+topic+" for only "+humanize.Seconds(*traffic.LastWriteMinAgeMs)+
+	case *seen.LastWriteMinAgeMs < recentWrite:
+		all = append(all, unknown(writes, "kraftside has watched "+topic+" for only "+humanize.Seconds(*seen.LastWriteMinAgeMs)+
 			", so it may have missed a producer", "confirm that its producers have stopped"))
 	default:
-		all = append(all, safe(writes, topic+" has received no message for at least "+humanize.Seconds(*traffic.LastWriteMinAgeMs)))
+		all = append(all, safe(writes, topic+" has received no message for at least "+humanize.Seconds(*seen.LastWriteMinAgeMs)))
 	}
 	const askOwner = "confirm with the topic's owner that it is not needed"
 	switch r := d.Retention; {

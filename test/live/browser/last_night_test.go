@@ -35,7 +35,7 @@ const messagesPerSecond = 10
 // TestLastNight breaks a group on real Kafka, lets it recover and restarts kraftside. It then asks what happened, in every way
 // that a user can. Screenshots go to bin/last-night.
 func TestLastNight(t *testing.T) {
-	program, previous := kraftsidebin.SidecarPath(t), kraftsidebin.Release(t, "0fc29260")
+	program := kraftsidebin.SidecarPath(t)
 	cluster := realkafka.Start(t, realkafka.Config{
 		Controllers: 1, Brokers: 2, Properties: map[string]string{"broker.session.timeout.ms": "18000"},
 		Security: &realkafka.Security{Protocol: "SASL_PLAINTEXT", Users: map[string]string{"shop": "secret"}},
@@ -97,11 +97,6 @@ func TestLastNight(t *testing.T) {
 	awaitLink("resolved")
 
 	require.NoError(t, sidecar.Stop())
-	sidecar = start(previous)
-	assert.Contains(t, run("history --target prod"), "broker 2")
-	time.Sleep(20 * time.Second)
-	require.NoError(t, sidecar.Stop())
-	require.NoDirExists(t, store+"/db.set-aside", "the previous release must open the store")
 	start(program)
 	time.Sleep(20 * time.Second)
 

@@ -164,7 +164,7 @@ func (s *Sidecar) storeStatus() store.Status {
 	return status
 }
 
-// commits implements findings.Commits. It is a method of the sidecar, because the pipeline is opened after the server.
+// commits implements diagnose.CommitsFunc. It is a method of the sidecar, because the pipeline is opened after the server.
 func (s *Sidecar) commits(list []groups.CommittedOffset, partition int32, group string) []groups.CommittedOffset {
 	return s.pipeline.AppendOffsets(list, partition, group)
 }

@@ -223,7 +223,7 @@ type Group struct {
 	At int64 // time of the measurement
 	Lag
 	// Dormant reports that the group appears to be abandoned. A Tracker sets it if the group has had no members and has not
-	// committed for hours. findings.Checker.Lag corrects that from the group's baseline.
+	// committed for hours. diagnose.Checker.Lag corrects that from the group's baseline.
 	Dormant    bool
 	Partitions []PartitionLag // sorted by topic and partition
 }

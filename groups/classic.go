@@ -55,15 +55,13 @@ func (s *Shard) classicGroup(id string, v *record.GroupMetadataValue) {
 
 func (s *Shard) packClassic(v *record.GroupMetadataValue) *classicGroup {
 	c := &classicGroup{
-		ClassicGroup: ClassicGroup{
-			ProtocolType:   v.ProtocolType,
-			Protocol:       orEmpty(v.Protocol),
-			Leader:         orEmpty(v.Leader),
-			StateTimestamp: v.CurrentStateTimestamp,
-		},
-		generation: v.Generation,
-		polled:     kafka.IsPolled(s.cur.Offset),
-		members:    make([]*Member, len(v.Members)),
+		ProtocolType:   v.ProtocolType,
+		Protocol:       orEmpty(v.Protocol),
+		Leader:         orEmpty(v.Leader),
+		StateTimestamp: v.CurrentStateTimestamp,
+		generation:     v.Generation,
+		polled:         kafka.IsPolled(s.cur.Offset),
+		members:        make([]*Member, len(v.Members)),
 	}
 	sent := packSent(v.Members)
 	for i := range v.Members {

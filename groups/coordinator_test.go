@@ -240,7 +240,7 @@ func (c *coordinator) transaction(id string) {
 	producer := c.rng.Int64N(4)
 	if c.open[producer] && c.rng.IntN(3) > 0 {
 		c.open[producer] = false
-		c.log = append(c.log, event{end: true, commit: c.rng.IntN(3) > 0, Record: Record{ProducerID: producer}})
+		c.log = append(c.log, event{end: true, commit: c.rng.IntN(3) > 0, ProducerID: producer})
 		c.offset++
 		return
 	}

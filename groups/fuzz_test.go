@@ -42,7 +42,7 @@ func readFuzzed(b []byte) (log []event) {
 	r := wire.NewReader(b)
 	field := func() []byte { return append([]byte{}, r.Raw(min(int(r.Uint16()), r.Len()))...) }
 	for r.Len() > 0 {
-		e := event{Record: Record{Offset: kafka.Offset(len(log)), Timestamp: int64(len(log)), ProducerID: noProducer}}
+		e := event{Offset: kafka.Offset(len(log)), Timestamp: int64(len(log)), ProducerID: noProducer}
 		switch op := uint8(r.Int8()) % fuzzOperations; op {
 		case fuzzCommit, fuzzAbort:
 			e.end, e.commit, e.ProducerID = true, op == fuzzCommit, int64(r.Int8())
@@ -63,7 +63,7 @@ func readFuzzed(b []byte) (log []event) {
 func FuzzReplay(f *testing.F) {
 	var all []byte
 	for _, v := range vectors.Load(f, "group") {
-		e := event{Record: Record{ProducerID: noProducer, Key: v.KeyBytes, Value: v.Bytes}}
+		e := event{ProducerID: noProducer, Key: v.KeyBytes, Value: v.Bytes}
 		one := appendFuzzed(nil, &e)
 		f.Add(one)
 		all = append(all, one...)

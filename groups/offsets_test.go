@@ -95,7 +95,7 @@ func TestOffsetsAgreeWithModel(t *testing.T) {
 		partitions := []int{2, 6, 40}[seed%3]
 		for i := range 400 {
 			k := modelKey{fmt.Sprint("g", rng.IntN(2)), fmt.Sprint("t", rng.IntN(2)), int32(rng.IntN(partitions)) - 1}
-			e := event{Record: Record{Offset: kafka.Offset(i), Timestamp: int64(i), ProducerID: noProducer}}
+			e := event{Offset: kafka.Offset(i), Timestamp: int64(i), ProducerID: noProducer}
 			if p := rng.IntN(3); p < 2 {
 				e.ProducerID = int64(rng.IntN(3))
 			}

@@ -32,7 +32,7 @@ func (l *lineReader) read(tb testing.TB, line string) event {
 		pid, err := strconv.ParseInt(words[1], 10, 64)
 		require.NoError(tb, err, line)
 		l.next++
-		return event{end: true, commit: words[0] == "commit", Record: Record{ProducerID: pid}}
+		return event{end: true, commit: words[0] == "commit", ProducerID: pid}
 	}
 	r := Record{Offset: l.next, Timestamp: 1000 + int64(l.next), ProducerID: -1}
 	for ; ; words = words[1:] {

@@ -80,23 +80,21 @@ func (o *Outcome) reset() {
 
 // put emits an Effect that stores the current record as a row.
 func (s *Shard) put() {
-	s.out.Effects = append(s.out.Effects, Effect{Row: Row{
+	s.out.Effects = append(s.out.Effects, Effect{
 		Kind: RowRecord, ProducerID: noProducer, Key: s.cur.Key, Value: s.cur.Value,
-		Offset: s.cur.Offset, Timestamp: s.cur.Timestamp,
-	}})
+		Offset: s.cur.Offset, Timestamp: s.cur.Timestamp})
 }
 
 // putOwn emits an Effect that stores a row of derived state rather than a copy of the current record.
 func (s *Shard) putOwn(kind RowKind, key, value []byte) {
-	s.out.Effects = append(s.out.Effects, Effect{Row: Row{
+	s.out.Effects = append(s.out.Effects, Effect{
 		Kind: kind, ProducerID: noProducer, Key: key, Value: value,
-		Offset: s.cur.Offset, Timestamp: s.cur.Timestamp,
-	}})
+		Offset: s.cur.Offset, Timestamp: s.cur.Timestamp})
 }
 
 // drop emits an Effect that deletes a storage row.
 func (s *Shard) drop(kind RowKind, producerID int64, key []byte) {
-	s.out.Effects = append(s.out.Effects, Effect{Delete: true, Row: Row{Kind: kind, ProducerID: producerID, Key: key}})
+	s.out.Effects = append(s.out.Effects, Effect{Delete: true, Kind: kind, ProducerID: producerID, Key: key})
 }
 
 // dropRecord emits an Effect that deletes the RowRecord row with the given key.

@@ -152,7 +152,7 @@ func TestEqualSeesDifferences(t *testing.T) {
 func TestAnomaliesAreBounded(t *testing.T) {
 	r := newReplica(Options{})
 	for i := range 100 {
-		r.step(&event{Record: Record{Offset: kafka.Offset(i), Key: []byte{0, 99}}})
+		r.step(&event{Offset: kafka.Offset(i), Key: []byte{0, 99}})
 	}
 	a := r.Anomalies()
 	require.Equal(t, int64(100), a.Counts[UnknownType])

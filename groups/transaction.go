@@ -105,10 +105,9 @@ func (s *Shard) install(k pendingKey, c committed, rowKey []byte) {
 		return
 	}
 	c = s.replaceOffset(k.group, t, k.partition, c)
-	s.out.Effects = append(s.out.Effects, Effect{Row: Row{
+	s.out.Effects = append(s.out.Effects, Effect{
 		Kind: RowRecord, ProducerID: noProducer, Key: rowKey, Value: s.offsetRow(&c),
-		Offset: c.recordOffset, Timestamp: c.since,
-	}})
+		Offset: c.recordOffset, Timestamp: c.since})
 }
 
 // storedOffset is the record version of the offset commit values that this package encodes itself. All other record

@@ -12,7 +12,7 @@ func (k PartKey) Config() (Config, bool) {
 	if !ok || len(f) != 3 || len(f[0]) != 1 {
 		return Config{}, false
 	}
-	return Config{ConfigResource: ConfigResource{Type: int8(f[0][0]), Name: f[1]}, Key: f[2]}, true
+	return Config{Type: int8(f[0][0]), Name: f[1], Key: f[2]}, true
 }
 
 // Feature returns the name of the feature that k identifies.

@@ -1,5 +1,7 @@
 package image
 
+import "slices"
+
 import "github.com/kraftside/kraftside/kafka"
 
 // These constants give the limits of the one-byte codes for ordered subsets of a partition's replicas. An ISR, ELR or
@@ -43,12 +45,7 @@ func allSubsets() (all [subsetCodes]subset) {
 }
 
 func (s *subset) has(p uint8) bool {
-	for _, q := range s.pos[:s.len] {
-		if p == q {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(s.pos[:s.len], p)
 }
 
 // subsetKey encodes a list of replica positions, using three bits per element to store the position plus one.

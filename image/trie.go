@@ -109,10 +109,10 @@ func bulkTrie(entries, spare []trieEntry, depth uint, w owner) trieNode {
 	}
 	n := trieNode{owner: w, children: new([trieFan]trieNode)}
 	next := end // moves from the end of each child's range to its start
-	for i := len(entries) - 1; i >= 0; i-- {
-		k := entries[i].child(depth)
+	for _, entrie := range slices.Backward(entries) {
+		k := entrie.child(depth)
 		next[k]--
-		spare[next[k]] = entries[i]
+		spare[next[k]] = entrie
 	}
 	for k, start := range next {
 		n.children[k] = bulkTrie(spare[start:end[k]], entries[start:end[k]], depth+1, w)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/kraftside/kraftside/internal/protocol/logdir"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
@@ -82,8 +83,8 @@ func (d *Dir) loadFirst(l *logdir.Listing) error {
 // loadOldest delivers the oldest readable snapshot whose end offset is at least minOffset, and positions the follower
 // after that snapshot. found is false if there is no such snapshot.
 func (d *Dir) loadOldest(l *logdir.Listing, minOffset kafka.Offset) (found bool, err error) {
-	for i := len(l.Snapshots) - 1; i >= 0; i-- {
-		s := l.Snapshots[i]
+	for _, s := range slices.Backward(l.Snapshots) {
+
 		if s.EndOffset < minOffset || s.EndOffset > d.end {
 			continue
 		}

@@ -23,7 +23,7 @@ func (c *cluster) runHourly() {
 			keyed{&grouprecord.ConsumerGroupMemberMetadataKey{GroupID: "g", MemberID: "m"}, nil}, epoch("g", 2*run+3, 0))
 	}
 	c.p.View().Incidents.Observe(&incident.Observation{Group: "g", At: c.now, Symptoms: []incident.Symptom{
-		{Diagnosis: incident.Diagnosis{Kind: "noConsumers", Severity: "critical"}, Problem: "progress"},
+		{Kind: "noConsumers", Severity: "critical", Problem: "progress"},
 	}})
 	c.p.View().LagArchive.Add("g", lagarchive.Span{From: c.now - 60_000, Until: c.now, Messages: 7})
 	c.p.View().LagArchive.EndMinute()

@@ -54,10 +54,8 @@ func (v *View) offsetsObstacles(now time.Time) (all Freshness) {
 func (v *View) notStarted(number int32) Partition {
 	leader := groups.Coordinator(v.Image, number)
 	return Partition{
-		Progress: offsetslog.Progress{
-			Partition: number, Leader: kafka.NoNode, Next: kafka.UnknownOffset, End: kafka.UnknownOffset, Loading: true,
-			Problem: v.unstarted[number],
-		},
+		Partition: number, Leader: kafka.NoNode, Next: kafka.UnknownOffset, End: kafka.UnknownOffset, Loading: true,
+		Problem:     v.unstarted[number],
 		Answers:     v.owns(number, leader),
 		Coordinator: leader,
 		Hidden:      true,

@@ -36,13 +36,12 @@ type viewBuilder struct {
 }
 
 func newViewBuilder() *viewBuilder {
-	return &viewBuilder{changed: true, tables: tables{
+	return &viewBuilder{changed: true,
 		groups:     newSorted[string, *Group](),
 		index:      immutable.NewMap[string, *Group](nil),
 		topics:     newSorted[string, topicRecords](),
 		rebalances: newSorted[string, []*rebalance.Rebalance](),
-		changes:    newSorted[kafka.Offset, *history.Entry](),
-	}}
+		changes:    newSorted[kafka.Offset, *history.Entry]()}
 }
 
 // showMoved requests a new view if a partition's read position has advanced.

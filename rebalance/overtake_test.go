@@ -115,10 +115,9 @@ func (s *scenario) addPartition(t *testing.T, partition int, at int64) {
 }
 
 func TestSetBackKeepsIntervals(t *testing.T) {
-	b := bump{time: 1000, seenClock: 100, facts: facts{
+	b := bump{time: 1000, seenClock: 100,
 		Subscribed: 910, OtherRelease: 920, Departures: []departed{{Alive: 930, Committed: 930}},
-		Silent: []departed{{Alive: 940}}, Classic: &classicStep{Since: 950, Time: 1000}, Polled: &polledStep{Notice: 5},
-	}}
+		Silent: []departed{{Alive: 940}}, Classic: &classicStep{Since: 950, Time: 1000}, Polled: &polledStep{Notice: 5}}
 	b.setBack(160)
 	require.EqualValues(t, 100, b.time)
 	require.Equal(t, facts{

@@ -18,11 +18,11 @@ import (
 // commits.
 func TestOffsetsAreHeldBack(t *testing.T) {
 	offset := func(key byte, value []byte) []groups.Effect {
-		return []groups.Effect{{Row: groups.Row{Kind: groups.RowRecord, Key: []byte{0, 1, key}, Value: value}}}
+		return []groups.Effect{{Kind: groups.RowRecord, Key: []byte{0, 1, key}, Value: value}}
 	}
 	for name, release := range map[string]func(w *world){
 		"time":            func(w *world) { w.now = w.now.Add(holdSeconds * time.Second) },
-		"a group changes": func(w *world) { w.store.Group(0, []groups.Effect{{Row: groups.Row{Kind: groups.RowGroup}}}) },
+		"a group changes": func(w *world) { w.store.Group(0, []groups.Effect{{Kind: groups.RowGroup}}) },
 		"too many":        func(w *world) { w.store.Group(0, offset(2, make([]byte, holdBytes))) },
 		"a flush":         func(w *world) { require.NoError(w.t, w.store.Flush()) },
 	} {

@@ -112,9 +112,8 @@ func (l *layout) group(c *datadriven.TestData, partition int32) {
 		l.offset++
 		fields := strings.Fields(line)
 		kinds := map[string]groups.RowKind{"record": groups.RowRecord, "pending": groups.RowPending, "group": groups.RowGroup, "shard": groups.RowShard}
-		e := groups.Effect{Delete: fields[0] == "delete", Row: groups.Row{
-			Kind: kinds[fields[1]], ProducerID: producer, Key: []byte(fields[2]), Offset: l.offset, Timestamp: start.UnixMilli(),
-		}}
+		e := groups.Effect{Delete: fields[0] == "delete",
+			Kind: kinds[fields[1]], ProducerID: producer, Key: []byte(fields[2]), Offset: l.offset, Timestamp: start.UnixMilli()}
 		if !e.Delete {
 			e.Value = []byte(fields[3])
 		}

@@ -203,7 +203,7 @@ func (w *world) group(number int32) {
 	onlyOffsets := number > 0 && w.rng.IntN(2) == 0
 	if !onlyOffsets {
 		p.onlyOffsets = w.slice
-		effects = append(effects, groups.Effect{Delete: true, Row: groups.Row{Kind: groups.RowGroup}})
+		effects = append(effects, groups.Effect{Delete: true, Kind: groups.RowGroup})
 	}
 	for range 1 + w.rng.IntN(5) {
 		row := groups.Row{Kind: groups.RowKind(1 + w.rng.IntN(4)), ProducerID: -1, Key: fmt.Appendf(nil, "key-%d", w.rng.IntN(30))}

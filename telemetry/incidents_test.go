@@ -29,9 +29,8 @@ func TestEndedIncidentIsExportedOnce(t *testing.T) {
 	}
 	began := time.Now().Add(-time.Hour).UnixMilli()
 	b.incidents.closedUntil = began
-	stuck := incident.Symptom{Problem: "progress", Since: began, Diagnosis: incident.Diagnosis{
-		Kind: "stuck", Severity: "critical", Summary: "g is stalled", Cause: "quota", Alternatives: "Ruled out: an ACL change.",
-	}}
+	stuck := incident.Symptom{Problem: "progress", Since: began,
+		Kind: "stuck", Severity: "critical", Summary: "g is stalled", Cause: "quota", Alternatives: "Ruled out: an ACL change."}
 	observe := func(after time.Duration, symptoms ...incident.Symptom) {
 		w.View().Incidents.Observe(&incident.Observation{Group: "g", At: began + after.Milliseconds(), Symptoms: symptoms, Outcome: incident.Recovered})
 	}

@@ -71,7 +71,7 @@ func TestAbandonedGroupDoesNotPage(t *testing.T) {
 		orders := w.Topic("orders", 1, "retention.ms", "3600000")
 		w.Reader("abandoned", "orders", 0).Leave()
 		w.Groups(0, `11 {"groupId":"abandoned-share"} {"epoch":1}`)
-		w.Shares = map[string][]lag.ShareOffset{"abandoned-share": {{Partition: lag.Partition{Topic: "orders"}, Lag: -1}}}
+		w.Shares = map[string][]lag.ShareOffset{"abandoned-share": {{Topic: "orders", Lag: -1}}}
 		crashing, memberless := w.Reader("crashing", "orders", 0), w.Reader("memberless", "orders", 0)
 		memberless.Leave()
 		w.Run(20 * time.Second)

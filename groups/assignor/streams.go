@@ -37,7 +37,7 @@ func (a *Assignor) loadTasks(g *groups.Group) topology {
 	out := a.configure(g.Streams.Topology)
 	for i, tasks := range out.tasks {
 		s := &g.Streams.Topology.Subtopologies[i]
-		t.topics = append(t.topics, topic{key: key{name: s.ID}, partitions: tasks, stateful: len(s.Changelogs) > 0})
+		t.topics = append(t.topics, topic{name: s.ID, partitions: tasks, stateful: len(s.Changelogs) > 0})
 	}
 	t.layOut()
 	return out

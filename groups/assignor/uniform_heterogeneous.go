@@ -14,8 +14,8 @@ const maxRounds = 16
 // nothing can be moved.
 func (a *Assignor) uniformHeterogeneous() {
 	t := &a.table
-	b := balancer{table: t, subscribers: t.subscribers(), last: make([]int32, len(t.members))}
-	b.held = make([]int32, len(t.members))
+	b := balancer{table: t, subscribers: t.subscribers(), last: make([]int32, len(t.members)),
+		held: make([]int32, len(t.members))}
 	for _, m := range t.owner {
 		if m != noMember {
 			b.held[m]++

@@ -74,7 +74,7 @@ func NewDir(c DirConfig) *Dir {
 		c.Jitter = rand.Float64
 	}
 	d := &Dir{
-		reader:     reader{deleteRetention: c.DeleteRetention, budget: newBudget(c.BytesPerSecond)},
+		deleteRetention: c.DeleteRetention, budget: newBudget(c.BytesPerSecond),
 		config:     c,
 		partitions: make(map[int32]*dirPartition),
 	}

@@ -40,7 +40,7 @@ func ReadFiles(ctx context.Context, paths []string, sink Sink) error {
 		logs = append(logs, found...)
 	}
 	sorting.StableFunc(logs, func(a, b offlineLog) int { return int(a.partition) - int(b.partition) })
-	f := files{reader: reader{sink: sink, budget: newBudget(-1)}}
+	f := files{sink: sink, budget: newBudget(-1)}
 	a := Assignment{Known: unread == nil}
 	for _, l := range logs {
 		a.Partitions = append(a.Partitions, l.partition)

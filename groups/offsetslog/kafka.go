@@ -133,7 +133,7 @@ func NewKafka(c KafkaConfig) *Kafka {
 		c.Jitter = rand.Float64
 	}
 	return &Kafka{
-		reader:     reader{deleteRetention: c.DeleteRetention, budget: newBudget(c.BytesPerSecond)},
+		deleteRetention: c.DeleteRetention, budget: newBudget(c.BytesPerSecond),
 		config:     c,
 		partitions: make(map[int32]*kafkaPartition),
 		brokers:    make(map[kafka.NodeID]*broker),

@@ -174,8 +174,8 @@ func (s *scenario) compact(ctx context.Context) {
 		s.commit(ctx, 0, 40)
 	}
 	configs := []kadm.AlterConfig{
-		{Name: "segment.ms", Value: kadm.StringPtr("500")}, {Name: "min.cleanable.dirty.ratio", Value: kadm.StringPtr("0.01")},
-		{Name: "delete.retention.ms", Value: kadm.StringPtr("100")},
+		{Name: "segment.ms", Value: new("500")}, {Name: "min.cleanable.dirty.ratio", Value: new("0.01")},
+		{Name: "delete.retention.ms", Value: new("100")},
 	}
 	_, err := s.admin.AlterTopicConfigs(ctx, configs, kafka.OffsetsTopic)
 	require.NoError(s.t, err)

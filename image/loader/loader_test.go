@@ -133,7 +133,7 @@ func otherImage(t testing.TB) *image.MetadataImage {
 		&record.TopicRecord{Name: "gone", TopicID: id},
 		&record.PartitionRecord{PartitionID: 0, TopicID: id, Replicas: []int32{77}, Isr: []int32{77}, Leader: 77},
 		&record.RegisterBrokerRecord{BrokerID: 77},
-		&record.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "gone", Name: "k", Value: ptr("v")},
+		&record.ConfigRecord{ResourceType: image.TopicConfig, ResourceName: "gone", Name: "k", Value: new("v")},
 		&record.FeatureLevelRecord{Name: "gone.version", FeatureLevel: 1},
 		&record.AccessControlEntryRecord{ID: kafka.UUID{9}},
 		&record.UserScramCredentialRecord{Name: "gone", Mechanism: 1},
@@ -145,7 +145,8 @@ func otherImage(t testing.TB) *image.MetadataImage {
 	return d.Apply(image.Provenance{Offset: 3})
 }
 
-func ptr[T any](v T) *T { return &v }
+//go:fix inline
+func ptr[T any](v T) *T { return new(v) }
 
 func TestImageToRecordsToImage(t *testing.T) {
 	want := loadSegment(t).Image()

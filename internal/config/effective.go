@@ -83,8 +83,8 @@ func writeSecrets(w io.Writer, v reflect.Value) {
 	case v.Type() == reflect.TypeFor[Secret]():
 		fmt.Fprintf(w, "%q", v.String())
 	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			writeSecrets(w, v.Field(i))
+		for _, field := range v.Fields() {
+			writeSecrets(w, field)
 		}
 	}
 }

@@ -16,7 +16,7 @@ const (
 
 func symptom(kind, severity string, waiting int64) Symptom {
 	return Symptom{
-		Diagnosis: Diagnosis{Kind: kind, Severity: severity, Summary: kind + " " + severity}, Problem: "progress", Since: start,
+		Kind: kind, Severity: severity, Summary: kind + " " + severity, Problem: "progress", Since: start,
 		Impact: Impact{Waiting: waiting}, Persists: true,
 	}
 }
@@ -201,7 +201,7 @@ func TestRecurringOutageAbsorbsItsFragments(t *testing.T) {
 		outage := func(after int64, symptoms ...Symptom) {
 			l.Observe(&Observation{Subject: subject.OfCluster(), At: start + after, Symptoms: symptoms, Outcome: Recovered})
 		}
-		s := Symptom{Diagnosis: Diagnosis{Kind: "brokersDown", Severity: critical}, Problem: "brokersDown", Since: start}
+		s := Symptom{Kind: "brokersDown", Severity: critical, Problem: "brokersDown", Since: start}
 		outage(lasted-1, s)
 		outage(lasted)
 		outage(lasted+minute, s)

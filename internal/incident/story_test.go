@@ -75,7 +75,7 @@ func TestStory(t *testing.T) {
 
 func TestOverlappingSymptoms(t *testing.T) {
 	other := func(kind, problem, severity string, since, until int64) Symptom {
-		return Symptom{Diagnosis: Diagnosis{Kind: kind, Severity: severity}, Problem: problem, Since: since, Until: until}
+		return Symptom{Kind: kind, Severity: severity, Problem: problem, Since: since, Until: until}
 	}
 	storm, pastStorm := other("rebalanceStorm", "stability", warning, start, -1), other("rebalanceStorm", "stability", warning, start, start+7*minute)
 	loop, lost := because("crashLoop", ""), other("messagesLost", "loss", critical, 0, 0)
@@ -108,7 +108,7 @@ func TestOverlappingSymptoms(t *testing.T) {
 }
 
 func TestIncidentNeedsImpact(t *testing.T) {
-	offline := Symptom{Diagnosis: Diagnosis{Kind: "partitionsOffline", Severity: critical}, Problem: Progress, OpensAfter: 90_000}
+	offline := Symptom{Kind: "partitionsOffline", Severity: critical, Problem: Progress, OpensAfter: 90_000}
 	routine, harmless := offline, offline
 	routine.IsRoutine, harmless.OpensAfter = true, Never
 	require.Empty(t, play(lasting(60, offline), lasting(5), lasting(60, offline)).All())
@@ -123,7 +123,7 @@ func TestStoredIncidentsStaySeparate(t *testing.T) {
 	for _, problem := range []string{Progress, "stability"} {
 		l.Adopt(&Incident{ID: problem, Group: "g", Problem: problem, Start: start, SeenAt: start + minute, Phases: make([]Phase, 1)})
 	}
-	observe(&l, 2*minute, because("stuck", ""), Symptom{Diagnosis: Diagnosis{Kind: "rebalanceStorm", Severity: warning}, Problem: "stability"})
+	observe(&l, 2*minute, because("stuck", ""), Symptom{Kind: "rebalanceStorm", Severity: warning, Problem: "stability"})
 	require.Len(t, l.AllOpen(), 2)
 }
 

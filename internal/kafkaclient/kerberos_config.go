@@ -110,7 +110,8 @@ var booleans = map[string]string{"on": "true", "off": "false", "nil": "false", "
 // String returns the profile in the syntax that gokrb5 supports. Except for kdc, a relation's first value applies.
 func (p *krb5Profile) String() string {
 	// gokrb5 uses the last value, so these defaults of MIT Kerberos and Java come first.
-	defaults := "dns_lookup_kdc = true\ndefault_tgs_enctypes = DEFAULT\ndefault_tkt_enctypes = DEFAULT\n"
+	var defaults strings.Builder
+	defaults.WriteString("dns_lookup_kdc = true\ndefault_tgs_enctypes = DEFAULT\ndefault_tkt_enctypes = DEFAULT\n")
 	var realms, domains strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(p.values)) {
 		first := p.values[key][0]
@@ -119,7 +120,7 @@ func (p *krb5Profile) String() string {
 			if b, ok := booleans[strings.ToLower(first)]; ok && path[1] != "default_realm" {
 				first = b
 			}
-			defaults += path[1] + " = " + first + "\n"
+			defaults.WriteString(path[1] + " = " + first + "\n")
 		case len(path) == 3 && path[0] == "realms" && path[2] == "kdc":
 			fmt.Fprintf(&realms, "%s = {\n", path[1])
 			for _, kdc := range p.values[key] {
@@ -134,7 +135,7 @@ func (p *krb5Profile) String() string {
 			}
 		}
 	}
-	return "[libdefaults]\n" + defaults + "[realms]\n" + realms.String() + "[domain_realm]\n" + domains.String()
+	return "[libdefaults]\n" + defaults.String() + "[realms]\n" + realms.String() + "[domain_realm]\n" + domains.String()
 }
 
 // kdcAddress removes a transport prefix from a kdc value, and adds the default port to an IPv6 address.

@@ -188,7 +188,7 @@ func (w *outageTracker) end(l loss, step int) {
 	delete(w.open, l)
 	s := outageKey{l.kind, began.step, step, began.means}
 	if w.found[s] == nil {
-		w.found[s] = &outage{remedy: remedy{means: began.means, isr: began.isr}}
+		w.found[s] = &outage{means: began.means, isr: began.isr}
 	}
 	o := w.found[s]
 	o.partitions = append(o.partitions, l.TopicPartition)

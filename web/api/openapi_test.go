@@ -177,7 +177,6 @@ func jsonResponse(description string, schema *openapi3.SchemaRef) *openapi3.Resp
 }
 
 func header(description string) *openapi3.HeaderRef {
-	return &openapi3.HeaderRef{Value: &openapi3.Header{Parameter: openapi3.Parameter{
-		Description: description, Schema: openapi3.NewStringSchema().NewRef(),
-	}}}
+	return &openapi3.HeaderRef{Value: &openapi3.Header{
+		Description: description, Schema: openapi3.NewStringSchema().NewRef()}}
 }

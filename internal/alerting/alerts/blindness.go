@@ -32,7 +32,7 @@ func (o *Observation) blindnessAlerts() []notify.Alert {
 		return nil
 	}
 	a := notify.Alert{
-		Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: metadataUnavailable}, Severity: string(diagnose.Warning),
+		Class: notify.Cluster, Cluster: o.cluster, Kind: metadataUnavailable, Severity: string(diagnose.Warning),
 		Confidence: string(rebalance.Certain), Place: string(rootcause.UnknownPlace), URL: o.link("sidecars", nil),
 		Explain: "kraftside status",
 	}

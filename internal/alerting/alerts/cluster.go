@@ -73,7 +73,7 @@ func stopsGroupsWhileUp(s *incident.Symptom) bool {
 func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom, all []incident.Observation) notify.Alert {
 	kind, severity := diagnose.Kind(s.Kind), diagnose.Severity(s.Severity)
 	a := notify.Alert{
-		Key:         notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: keyKind(kind, severity)},
+		Class: notify.Cluster, Cluster: o.cluster, Kind: keyKind(kind, severity),
 		SentKinds:   map[string]string{s.Severity: s.Kind},
 		CurrentKind: s.Kind, Subject: d.Subject, Brokers: s.Brokers, Severity: s.Severity, Confidence: s.Confidence, Place: s.Place,
 		Answer: s.Current, Explain: "kraftside explain " + d.Subject.Arguments(),

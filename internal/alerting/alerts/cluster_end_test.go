@@ -21,7 +21,7 @@ func TestResolutionWithoutAnEndedIncidentIsInThePastTense(t *testing.T) {
 		blind := w.observe().Active[0]
 		w.MetadataProgress(metadatalog.Progress{})
 		disk := notify.Alert{
-			Key: notify.Key{Class: notify.Cluster, Cluster: "prod", Kind: "diskFilling", Broker: "1"}, CurrentKind: "diskFilling",
+			Class: notify.Cluster, Cluster: "prod", Kind: "diskFilling", Broker: "1", CurrentKind: "diskFilling",
 			Subject: subject.OfBroker(1), Severity: "critical", Summary: "Broker 1's disk is full.", Evidence: "0 B is free.", Remedy: "Enlarge the volume.",
 		}
 		for want, a := range map[string]notify.Alert{
@@ -63,7 +63,7 @@ func TestResolutionTellsItsOwnIncident(t *testing.T) {
 		ended("brokersDown", now-8*minute, now-2*minute)
 		for kind, want := range map[string]string{"quorumLost": "had no controller quorum", "brokerDown": "had several brokers down"} {
 			a := notify.Alert{
-				Key: notify.Key{Class: notify.Cluster, Cluster: "prod", Kind: kind}, Subject: subject.OfCluster(), Severity: "critical",
+				Class: notify.Cluster, Cluster: "prod", Kind: kind, Subject: subject.OfCluster(), Severity: "critical",
 				Incident: "an ID from before a merge", Since: timeOf(now - 7*minute),
 			}
 			require.Equal(t, notify.Ended, w.observe().Status(t.Context(), &a))
@@ -84,7 +84,7 @@ func TestResolutionOmitsTheDurationOfAMissedOutage(t *testing.T) {
 				Phases: []incident.Phase{{At: start, Kind: "brokerDown", Severity: "critical"}},
 			})
 			a := notify.Alert{
-				Key: notify.Key{Class: notify.Cluster, Cluster: "prod", Kind: "brokerDown", Broker: "1"}, Subject: subject.OfBroker(1),
+				Class: notify.Cluster, Cluster: "prod", Kind: "brokerDown", Broker: "1", Subject: subject.OfBroker(1),
 				Severity: "critical", Incident: "outage", Since: timeOf(start),
 			}
 			require.Equal(t, notify.Ended, w.observe().Status(t.Context(), &a))
@@ -106,7 +106,7 @@ func TestDiskAndOutageResolveWithTheirOwnText(t *testing.T) {
 			"diskFilling": "Broker 1 was running out of disk space for 9 min.", "brokerDown": "Broker 1 was down.",
 		} {
 			a := notify.Alert{
-				Key: notify.Key{Class: notify.Cluster, Cluster: "prod", Kind: kind, Broker: "1"}, CurrentKind: kind, Subject: broker,
+				Class: notify.Cluster, Cluster: "prod", Kind: kind, Broker: "1", CurrentKind: kind, Subject: broker,
 				Severity: "critical", Incident: "both",
 			}
 			require.Equal(t, notify.Ended, w.observe().Status(t.Context(), &a))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"text/tabwriter"
@@ -155,10 +156,8 @@ func backfillInWaves(t time.Duration) float64 {
 
 // constantBursts writes for a minute at times that never settle into a period, and at every midnight.
 func constantBursts(t time.Duration) float64 {
-	for _, minute := range []time.Duration{0, 47, 70, 185, 230, 410, 440, 655, 720, 905, 1010, 1170, 1200, 1390} {
-		if t%day/time.Minute == minute {
-			return 60
-		}
+	if slices.Contains([]time.Duration{0, 47, 70, 185, 230, 410, 440, 655, 720, 905, 1010, 1170, 1200, 1390}, t%day/time.Minute) {
+		return 60
 	}
 	return 0
 }

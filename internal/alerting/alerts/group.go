@@ -104,7 +104,7 @@ func (o *Observation) firingKind(group string, s *incident.Symptom) string {
 // kind of the problem's firing alert, if it has one.
 func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom, open *incident.Incident, firingKind string) notify.Alert {
 	a := notify.Alert{
-		Key:         notify.Key{Class: notify.Finding, Cluster: o.cluster, Kind: cmp.Or(firingKind, s.Kind), Group: d.Group},
+		Class: notify.Finding, Cluster: o.cluster, Kind: cmp.Or(firingKind, s.Kind), Group: d.Group,
 		CurrentKind: s.Kind, Severity: s.Severity, Confidence: s.Confidence, Labels: o.GroupRules().For(d.Group).Labels,
 		Answer: s.Current, Explain: explainGroup(d.Group), Place: s.Place,
 		URL: o.link("group", url.Values{"id": {d.Group}}), ManualURL: diagnose.Kind(s.Kind).ManualURL(), Unchecked: d.NumUnchecked,
@@ -171,7 +171,7 @@ func (o *Observation) wasReported(group string, from, until int64) bool {
 
 func (o *Observation) pauseAlert(g *pipeline.Group, e *api.Episode) notify.Alert {
 	a := notify.Alert{
-		Key:     notify.Key{Class: notify.Pause, Cluster: o.cluster, Kind: pauseKind, Group: g.ID},
+		Class: notify.Pause, Cluster: o.cluster, Kind: pauseKind, Group: g.ID,
 		Episode: e.Steps[0].ID, Severity: string(diagnose.Warning), Since: timeOf(int64(e.StartedAt)),
 		Explain: explainGroup(g.ID), URL: o.link("rebalance", url.Values{"group": {g.ID}, "id": {e.Steps[0].ID}}),
 	}

@@ -90,7 +90,7 @@ func (o *Observation) resolveOrphans(ctx context.Context) {
 	var presumed []notify.Alert
 	add := func(kind, broker, summary string, of []kafka.NodeID) {
 		a := notify.Alert{
-			Key: notify.Key{Class: notify.Cluster, Cluster: o.cluster, Kind: kind, Broker: broker}, Brokers: of,
+			Class: notify.Cluster, Cluster: o.cluster, Kind: kind, Broker: broker, Brokers: of,
 			Severity: string(diagnose.Warning), Since: timeOf(since), URL: o.link("cluster", nil),
 		}
 		a.Answer.Add(shortanswer.What, shortanswer.Essential, summary)

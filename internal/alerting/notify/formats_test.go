@@ -15,12 +15,10 @@ import (
 func sampleMessage(name string) *message {
 	return &message{
 		Severities: []string{"warning", "critical"}, At: time.Date(2026, 3, 1, 2, 31, 40, 0, time.UTC),
-		Alert: Alert{
-			Key: Key{Class: Finding, Cluster: "prod", Kind: "stuck", Group: name}, Confidence: "certain",
-			Summary: name + " has not advanced past orders 2 at offset 1041 for 5 min.", Evidence: "…", Remedy: "…", Place: "application",
-			URL: "https://kraftside.example.com/#/incident?at=1772330891000&group=payments&id=5be1c0a97d3f2e48", Since: time.Date(2026, 3, 1, 2, 8, 11, 0, time.UTC),
-			ManualURL: "https://github.com/kraftside/kraftside/blob/main/docs/findings.md#stuck",
-		},
+		Class: Finding, Cluster: "prod", Kind: "stuck", Group: name, Confidence: "certain",
+		Summary: name + " has not advanced past orders 2 at offset 1041 for 5 min.", Evidence: "…", Remedy: "…", Place: "application",
+		URL: "https://kraftside.example.com/#/incident?at=1772330891000&group=payments&id=5be1c0a97d3f2e48", Since: time.Date(2026, 3, 1, 2, 8, 11, 0, time.UTC),
+		ManualURL: "https://github.com/kraftside/kraftside/blob/main/docs/findings.md#stuck",
 	}
 }
 

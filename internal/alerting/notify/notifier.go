@@ -324,7 +324,7 @@ func (n *Notifier) resolve(i *firingAlert, now time.Time) {
 	m.Resolved = true
 	n.enqueue(alertmanager, m)
 	n.rememberResolution(m)
-	n.keepCopy(&Record{firingAlert: firingAlert{Alert: Alert{Key: i.Key}}, ResolvedAt: now})
+	n.keepCopy(&Record{Key: i.Key, ResolvedAt: now})
 	if i.Announced != "" && i.Class != Pause {
 		n.enqueue(webhook, m)
 	}

@@ -151,7 +151,7 @@ func (w *world) firing() (severities []string) {
 }
 
 func stuck(group, severity string) Alert {
-	return Alert{Key: Key{Class: Finding, Cluster: "prod", Kind: "stuck", Group: group}, Severity: severity, Summary: group + " is stuck."}
+	return Alert{Class: Finding, Cluster: "prod", Kind: "stuck", Group: group, Severity: severity, Summary: group + " is stuck."}
 }
 
 func TestFiresOnceAndResolves(t *testing.T) {
@@ -358,7 +358,7 @@ func TestSeverityChanges(t *testing.T) {
 		require.Empty(t, w.firing())
 
 		for _, severity := range []string{"critical", "warning"} {
-			w.active = []Alert{{Key: Key{Class: Cluster, Kind: "brokerDown", Broker: "3"}, Severity: severity}}
+			w.active = []Alert{{Class: Cluster, Kind: "brokerDown", Broker: "3", Severity: severity}}
 			w.run(5 * time.Minute)
 		}
 		require.Equal(t, []string{"firing critical", "resolved critical", "firing warning"}, w.received())
@@ -384,7 +384,7 @@ func TestNoResolutionWithoutEvidence(t *testing.T) {
 func TestPauseIsOneMessage(t *testing.T) {
 	simulate(t, func(w *world) {
 		for _, episode := range []string{"a", "b"} {
-			w.active = []Alert{{Key: Key{Class: Pause, Kind: "rebalancePause", Group: "g"}, Severity: "warning", Episode: episode}}
+			w.active = []Alert{{Class: Pause, Kind: "rebalancePause", Group: "g", Severity: "warning", Episode: episode}}
 			w.run(5 * time.Second)
 			require.Len(t, w.messages, 1)
 		}
@@ -444,7 +444,7 @@ func TestRateLimit(t *testing.T) {
 		for i := range maxAlerts + 5 {
 			w.active = append(w.active, stuck(fmt.Sprintf("g%04d", i), "critical"))
 		}
-		w.active = append(w.active, Alert{Key: Key{Class: Cluster, Kind: "brokerDown"}, Severity: "warning"})
+		w.active = append(w.active, Alert{Class: Cluster, Kind: "brokerDown", Severity: "warning"})
 		w.run(2*time.Minute + 5*time.Second)
 		require.Len(t, w.messages, 10)
 		require.Equal(t, "brokerDown", w.messages[0].Kind)
@@ -499,7 +499,7 @@ func TestRetries(t *testing.T) {
 }
 
 func brokerDown(since time.Time) Alert {
-	return Alert{Key: Key{Class: Cluster, Cluster: "prod", Kind: "brokerDown", Broker: "1"}, Severity: "critical", Summary: "It is down.", Since: since}
+	return Alert{Class: Cluster, Cluster: "prod", Kind: "brokerDown", Broker: "1", Severity: "critical", Summary: "It is down.", Since: since}
 }
 
 func TestClusterAlertIsResolvedAfterLongBlindness(t *testing.T) {

@@ -41,7 +41,7 @@ func TestEveryAddressReceivesThePost(t *testing.T) {
 		"127.0.0.3 127.0.0.1":           {[]string{"127.0.0.1"}, "1 of the host name's 2 addresses failed: " + refused},
 		"127.0.0.3":                     {failure: refused},
 	} {
-		r := receiver{Receiver: config.Receiver{URL: config.Secret("http://localhost:" + port)}, alertmanager: true}
+		r := receiver{URL: config.Secret("http://localhost:" + port), alertmanager: true}
 		r.resolve = func(context.Context, string, string) (all []netip.Addr, err error) {
 			for address := range strings.FieldsSeq(addresses) {
 				all = append(all, netip.MustParseAddr(address))

@@ -25,12 +25,11 @@ type Result struct {
 // SendSample sends a sample alert to each configured URL, without retries.
 func SendSample(ctx context.Context, c *config.Config, version string) (all []Result) {
 	now := time.Now()
-	sample := &message{At: now, Severities: []string{"info"}, Alert: Alert{
-		Key:     Key{Class: test, Cluster: cmp.Or(c.ClusterName, "example"), Kind: "test", Group: "example"},
+	sample := &message{At: now, Severities: []string{"info"},
+		Class: test, Cluster: cmp.Or(c.ClusterName, "example"), Kind: "test", Group: "example",
 		Episode: now.String(), // so that a receiver does not discard a second sample as a duplicate
 		Summary: "This is a test notification from kraftside.", Remedy: "No action is needed.",
-		Evidence: "It was sent with kraftside notify test.", URL: UIURL(c), Since: now,
-	}}
+		Evidence: "It was sent with kraftside notify test.", URL: UIURL(c), Since: now}
 	for _, o := range newOutputs(&c.Notify, version) {
 		results := o.post(ctx, o.body([]*message{sample}))
 		for i, err := range results {

@@ -13,7 +13,7 @@ const restore = "Restore the ACL. If a KafkaUser resource manages this, change t
 
 // worded returns an alert about a broker whose summary has the given number of words.
 func worded(words int, reason func(*shortanswer.Parts)) *Alert {
-	a := &Alert{Key: Key{Class: Cluster, Broker: "1"}, Explain: "kraftside explain --broker 1"}
+	a := &Alert{Class: Cluster, Broker: "1", Explain: "kraftside explain --broker 1"}
 	a.Answer.Add(shortanswer.What, shortanswer.Essential, strings.Repeat("word ", words-1)+"end")
 	reason(&a.Answer)
 	a.Answer.Add(shortanswer.Next, shortanswer.Essential, restore)

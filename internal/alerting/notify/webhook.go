@@ -112,14 +112,15 @@ func slackBody(m *message) slackMessage {
 	for _, p := range paragraphs {
 		body.Blocks = append(body.Blocks, slackBlock{Type: "section", Text: new(plainText(p))})
 	}
-	details := fmt.Sprintf("cluster %s, %s", humanize.Name(m.Cluster), cmp.Or(m.CurrentKind, m.Kind))
+	var details strings.Builder
+	details.WriteString(fmt.Sprintf("cluster %s, %s", humanize.Name(m.Cluster), cmp.Or(m.CurrentKind, m.Kind)))
 	if m.Confidence == "likely" {
-		details += " (likely)"
+		details.WriteString(" (likely)")
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Labels)) {
-		details += ", " + name + "=" + humanize.Name(m.Labels[name])
+		details.WriteString(", " + name + "=" + humanize.Name(m.Labels[name]))
 	}
-	footer := slackBlock{Type: "context", Elements: []slackText{plainText(details + ", id " + m.id())}}
+	footer := slackBlock{Type: "context", Elements: []slackText{plainText(details.String() + ", id " + m.id())}}
 	if m.Class == Finding {
 		footer.Elements = append(footer.Elements, plainText(shortanswer.Help(cmp.Or(m.CurrentKind, m.Kind))))
 	}

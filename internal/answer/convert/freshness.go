@@ -15,7 +15,7 @@ func NotCurrent(v *pipeline.View, f pipeline.Freshness) (all []api.NotCurrent) {
 			continue
 		}
 		n := api.NotCurrent{
-			Reason: api.Reason{What: o.What, Do: o.Do}, Broker: api.Node(v.NodeID), Log: api.LogOffsets, State: api.StateOutdated,
+			What: o.What, Do: o.Do, Broker: api.Node(v.NodeID), Log: api.LogOffsets, State: api.StateOutdated,
 			Since: api.TimeOf(o.Since.UnixMilli()), Partitions: o.Partitions,
 		}
 		if o.Metadata {

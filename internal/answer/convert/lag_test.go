@@ -22,8 +22,8 @@ func TestMembersOfStreamsPartitions(t *testing.T) {
 }
 
 func TestIncompleteLagDoesNotCountAsKeepingUp(t *testing.T) {
-	complete := &lag.Group{Lag: lag.Lag{State: lag.KeepsUp}}
-	partlyOffline := &lag.Group{Lag: lag.Lag{State: lag.KeepsUp}}
+	complete := &lag.Group{State: lag.KeepsUp}
+	partlyOffline := &lag.Group{State: lag.KeepsUp}
 	partlyOffline.Unknown = 2
 	summary := SummarizeLag(slices.Values([]*lag.Group{complete, partlyOffline}))
 	require.Equal(t, map[string]int{"keepsUp": 1, "unknown": 1}, summary.States)

@@ -17,8 +17,8 @@ import (
 func setEveryField(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
-		for i := range v.NumField() {
-			setEveryField(v.Field(i))
+		for _, field := range v.Fields() {
+			setEveryField(field)
 		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))

@@ -23,11 +23,9 @@ func stalledGroup(all ...api.Finding) *api.Group {
 			{ClientID: "b", ClientHost: "/10.0.0.2", Assigned: api.Assignment{"orders": {1}}},
 		},
 		Lag: &api.GroupLag{
-			Lag: api.Lag{
-				State: "behind", Messages: new(int64(9)), AgeMs: new(int64(60_000)), MinAgeMs: new(int64(60_000)), MaxAgeMs: new(int64(60_000)),
-				CatchUpInMs: new(int64(120_000)),
-			},
-			Partitions: []api.PartitionLag{{Topic: "orders"}, {Topic: "orders", Partition: 1}},
+			State: "behind", Messages: new(int64(9)), AgeMs: new(int64(60_000)), MinAgeMs: new(int64(60_000)), MaxAgeMs: new(int64(60_000)),
+			CatchUpInMs: new(int64(120_000)),
+			Partitions:  []api.PartitionLag{{Topic: "orders"}, {Topic: "orders", Partition: 1}},
 		},
 	}
 }
@@ -82,7 +80,7 @@ func TestAnswerOfAFindingWithoutParts(t *testing.T) {
 
 func TestALaggingGroupIsNotHealthyAtTheStartOfARebalance(t *testing.T) {
 	for state, want := range map[string]string{"stalled": "info", "keepsUp": "ok"} {
-		g := &api.Group{Group: "g", Lag: &api.GroupLag{Lag: api.Lag{State: state}}, Diagnosis: &api.Diagnosis{
+		g := &api.Group{Group: "g", Lag: &api.GroupLag{State: state}, Diagnosis: &api.Diagnosis{
 			Findings: []api.Finding{{Kind: "rebalanceWaiting", Severity: "info", Summary: "g has been rebalancing for 8 s"}},
 		}}
 		assert.Equal(t, want, Answer(humanize.Clock{}, &AnswerFacts{Group: "g", Now: g}).State)
@@ -93,7 +91,7 @@ func TestOutputsAgreeWhetherAGroupIsHealthy(t *testing.T) {
 	outdated, idle := stalledGroup(), stalledGroup()
 	outdated.NotCurrent, idle.Diagnosis.Idle = make([]api.NotCurrent, 1), true
 	implicated, recovering := stalledGroup(), stalledGroup()
-	implicated.Diagnosis.Related = []api.RelatedFinding{{Finding: api.Finding{Kind: "trafficDropped", Subject: &api.Subject{Kind: "topic", Name: "orders"}}}}
+	implicated.Diagnosis.Related = []api.RelatedFinding{{Kind: "trafficDropped", Subject: &api.Subject{Kind: "topic", Name: "orders"}}}
 	recovering.Diagnosis.SettlingIncident = &api.Incident{Finding: api.Finding{Kind: "stuck"}}
 	remark := func(kind string) *api.Group {
 		return stalledGroup(api.Finding{Kind: kind, Severity: "info", Summary: kind})
@@ -128,7 +126,7 @@ func TestLagCountsTheMessagesOfADroppedTopic(t *testing.T) {
 		for i, messages := range []int64{400, 54, 7} {
 			topic := []string{"payments", "payments", "retired"}[i]
 			g.Lag.Partitions = append(g.Lag.Partitions,
-				api.PartitionLag{Topic: topic, Partition: int32(i), Note: "unsubscribed", Lag: api.Lag{Messages: &messages}})
+				api.PartitionLag{Topic: topic, Partition: int32(i), Note: "unsubscribed", Messages: &messages})
 		}
 		return g
 	}

@@ -24,7 +24,7 @@ func TestHeadlineSaysWhetherPartitionsCaughtUp(t *testing.T) {
 	} {
 		episode := &api.Episode{
 			Why: new("b left"), CompletedAt: new(api.Time(1)), Steps: make([]api.Step, 1),
-			Cost: &api.Cost{Unread: api.Unread{Partitions: 12, LongestMs: 48_000}, Assigned: 24, Recovery: r},
+			Cost: &api.Cost{Partitions: 12, LongestMs: 48_000, Assigned: 24, Recovery: r},
 		}
 		clock := humanize.Clock{Now: time.UnixMilli(0)}
 		require.Equal(t, first+rest, Headline(clock, "payments", episode, &api.Group{Members: make([]api.Member, 1)}, false))
@@ -32,7 +32,7 @@ func TestHeadlineSaysWhetherPartitionsCaughtUp(t *testing.T) {
 }
 
 func TestCostStatesOnlyProvenLagGrowth(t *testing.T) {
-	c := &api.Cost{Unread: api.Unread{Partitions: 1, LongestMs: 1000}, Recovery: &api.Recovery{State: "catchingUp", Messages: 250}}
+	c := &api.Cost{Partitions: 1, LongestMs: 1000, Recovery: &api.Recovery{State: "catchingUp", Messages: 250}}
 	require.NotContains(t, Cost(c), "fell")
 	require.Contains(t, Cost(c), " and has not caught up yet")
 	c.Recovery.MinMessages = 7
@@ -58,7 +58,7 @@ func TestFirstStartFitsIntoTheHeadline(t *testing.T) {
 func TestLongHeadlineKeepsTheCurrentState(t *testing.T) {
 	episode := &api.Episode{
 		Why: new(strings.Repeat("long ", 50)), CompletedAt: new(api.Time(1)), Steps: make([]api.Step, 1),
-		Cost: &api.Cost{Unread: api.Unread{Partitions: 2, LongestMs: 1000}, Recovery: &api.Recovery{State: "catchingUp"}},
+		Cost: &api.Cost{Partitions: 2, LongestMs: 1000, Recovery: &api.Recovery{State: "catchingUp"}},
 	}
 	group := &api.Group{Group: "g", Members: make([]api.Member, 1)}
 	require.Contains(t, Headline(humanize.Clock{}, "g", episode, group, false), "have not caught up yet")

@@ -42,7 +42,7 @@ func TestHeadlineOfAGroupWithoutProblems(t *testing.T) {
 	} {
 		episode := &api.Episode{
 			Why: new("a joined"), CompletedAt: new(api.Time(1)), Steps: make([]api.Step, 1),
-			Cost: &api.Cost{Unread: api.Unread{Partitions: 1, LongestMs: c.pauseMs, AtMostMs: c.pauseMs}, Assigned: 2},
+			Cost: &api.Cost{Partitions: 1, LongestMs: c.pauseMs, AtMostMs: c.pauseMs, Assigned: 2},
 		}
 		g := &api.Group{State: "Stable", Members: make([]api.Member, 1), Diagnosis: new(api.Diagnosis)}
 		if c.change != nil {

@@ -11,7 +11,7 @@ import (
 
 func TestAttentionIsRankedByImpact(t *testing.T) {
 	one := func(group, severity, kind string, messages, lag int64, since api.Time) api.GroupFinding {
-		g := api.GroupFinding{Group: group, LagMessages: lag, Finding: api.Finding{Severity: severity, Kind: kind, Since: api.TimeOf(int64(since))}}
+		g := api.GroupFinding{Group: group, LagMessages: lag, Severity: severity, Kind: kind, Since: api.TimeOf(int64(since))}
 		if messages > 0 {
 			g.Messages = &api.MessageCount{Value: messages}
 		}
@@ -37,7 +37,7 @@ func TestAttentionListsCriticalGroups(t *testing.T) {
 	for _, c := range []struct{ critical, warning, listed int }{{3, 20, 10}, {30, 20, 30}, {60, 5, 50}} {
 		s := new(api.Status)
 		for i := range c.critical + c.warning {
-			a := &api.Attention{Count: 1, Critical: 1, Groups: []api.GroupFinding{{Group: fmt.Sprint(i), Finding: api.Finding{Severity: "critical"}}}}
+			a := &api.Attention{Count: 1, Critical: 1, Groups: []api.GroupFinding{{Group: fmt.Sprint(i), Severity: "critical"}}}
 			if i < c.warning {
 				a.Critical, a.Warning, a.Groups[0].Severity = 0, 1, "warning"
 			}
@@ -54,13 +54,13 @@ func TestAttentionListsWarningsWhoseLagIsGrowing(t *testing.T) {
 	for _, critical := range []int{0, 12} {
 		var all []api.GroupFinding
 		for i := range critical + 20 {
-			f := api.GroupFinding{Group: fmt.Sprint(i), LagMessages: 1e6, Finding: api.Finding{Severity: "warning"}}
+			f := api.GroupFinding{Group: fmt.Sprint(i), LagMessages: 1e6, Severity: "warning"}
 			if i < critical {
 				f.Severity = "critical"
 			}
 			all = append(all, f)
 		}
-		all = append(all, api.GroupFinding{Group: "hot", LagMessages: 300, LagIsGrowing: true, Finding: api.Finding{Severity: "warning"}})
+		all = append(all, api.GroupFinding{Group: "hot", LagMessages: 300, LagIsGrowing: true, Severity: "warning"})
 		listed := MostUrgent(all)
 		require.Len(t, listed, max(critical+1, 10))
 		require.Equal(t, "hot", listed[critical].Group)

@@ -10,7 +10,7 @@ import (
 
 func TestLagOfSeveralSidecars(t *testing.T) {
 	group := func(id string, age, lost int64, dormant bool) api.LaggingGroup {
-		return api.LaggingGroup{Group: id, GroupLag: api.GroupLag{Lag: api.Lag{State: "stalled", AgeMs: &age, Messages: new(int64), Lost: lost}, Dormant: dormant}}
+		return api.LaggingGroup{Group: id, State: "stalled", AgeMs: &age, Messages: new(int64), Lost: lost, Dormant: dormant}
 	}
 	left, moving, losing := group("left", 900, 5, true), group("moving", 50, 0, false), group("losing", 10, 1, false)
 	var s api.Status

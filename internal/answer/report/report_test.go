@@ -30,7 +30,7 @@ func outage(place string) *Facts {
 		13 * minute:   "broker 2 was fenced",
 		16 * minute:   "the ACL allow User:g READ on topic orders was created",
 	} {
-		f.Timeline.Changes = append(f.Timeline.Changes, api.TimelineChange{ChangeID: api.ChangeID{Timestamp: at}, Summary: summary})
+		f.Timeline.Changes = append(f.Timeline.Changes, api.TimelineChange{Timestamp: at, Summary: summary})
 	}
 	return f
 }
@@ -61,8 +61,8 @@ func TestTimelineHasAnEarlyCauseAndItsRepair(t *testing.T) {
 	i.Problem, i.Cause, i.Start, i.End = "loss", "settingChanged", 30*minute, new(api.Time(50*minute))
 	i.Finding.Parts = []api.AnswerPart{{Role: "why", Text: "That was ", Times: []api.PartTime{{At: 20 * minute, Then: "."}}}}
 	f.Timeline.Changes = []api.TimelineChange{
-		{ChangeID: api.ChangeID{Timestamp: 20 * minute}, Summary: "retention.ms of topic orders was set to 1000"},
-		{ChangeID: api.ChangeID{Timestamp: 31 * minute}, Summary: "retention.ms of topic orders was removed"},
+		{Timestamp: 20 * minute, Summary: "retention.ms of topic orders was set to 1000"},
+		{Timestamp: 31 * minute, Summary: "retention.ms of topic orders was removed"},
 	}
 	assert.Regexp(t, `(?s)00:20:00 UTC:\*\* Cluster: [^\n]*set to 1000.*00:31:00 UTC:\*\* Cluster: [^\n]*removed`, markdownOf(f))
 }

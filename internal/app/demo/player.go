@@ -85,7 +85,7 @@ type handle = recording.Handle[*replay.Replay]
 
 // placeholder replaces the broker address in printed Kafka commands, because other processes may now own the recorded
 // addresses. It is not $BOOTSTRAP, which the user's shell may have set to a real cluster.
-var placeholder = kafkacmd.Source{Connection: kafkacmd.Connection{Bootstrap: "HOST:PORT"}}
+var placeholder = kafkacmd.Source{Bootstrap: "HOST:PORT"}
 
 // New returns a Player for recording r, and opens its store and pipeline.
 func New(r *Recording, o Options) (*Player, error) {

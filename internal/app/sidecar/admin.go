@@ -60,7 +60,7 @@ func (s *Sidecar) newAdmin() (*adminEndpoint, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the Admin API endpoint: %w", err)
 	}
-	return &adminEndpoint{listening: listening{await: s.awaitBrokerListener}, sidecar: s, server: server}, nil
+	return &adminEndpoint{await: s.awaitBrokerListener, sidecar: s, server: server}, nil
 }
 
 func (s *Sidecar) advertisesPeers() bool {

@@ -85,7 +85,7 @@ func (s *Sidecar) newServer() (*server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &server{listening: listening{await: s.awaitBrokerListener, network: s.config.Network}, sidecar: s, handler: handler}, nil
+	return &server{await: s.awaitBrokerListener, network: s.config.Network, sidecar: s, handler: handler}, nil
 }
 
 func tlsFiles(h *config.HTTP) web.TLSFiles {

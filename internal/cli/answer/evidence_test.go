@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/text/display"
-	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -41,13 +40,13 @@ func stalledGroup(partitions, stalled int32) (*api.Group, *api.Finding) {
 		if p < stalled {
 			state, f.Partitions["orders"] = "stalled", append(f.Partitions["orders"], p)
 		}
-		g.Lag.Partitions = append(g.Lag.Partitions, api.PartitionLag{Topic: "orders", Partition: p, Lag: api.Lag{State: state}})
+		g.Lag.Partitions = append(g.Lag.Partitions, api.PartitionLag{Topic: "orders", Partition: p, State: state})
 	}
 	return g, f
 }
 
 func wideText(g *api.Group) string {
-	text := &display.Text{Wide: true, Clock: humanize.Clock{Now: time.UnixMilli(int64(20 * oneMinute)), Zone: time.UTC}}
+	text := &display.Text{Wide: true, Now: time.UnixMilli(int64(20 * oneMinute)), Zone: time.UTC}
 	e := &Explanation{Group: g.Group}
 	e.SetGroup(g)
 	e.SetAnswer(text.Clock)

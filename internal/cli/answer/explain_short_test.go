@@ -19,7 +19,7 @@ func shortText(e *Explanation, o display.Output) string {
 }
 
 func TestSparkline(t *testing.T) {
-	l := &api.GroupLag{AsOf: 60 * api.Time(60_000), Lag: api.Lag{Messages: new(int64(100))}}
+	l := &api.GroupLag{AsOf: 60 * api.Time(60_000), Messages: new(int64(100))}
 	for minutesAgo, messages := range map[api.Time]int64{30: 9000, 5: 0, 4: 300, 2: 700, 1: 400, 0: 350} {
 		l.History = append(l.History, api.LagSample{At: l.AsOf - minutesAgo*api.Time(60_000), Messages: &messages})
 	}

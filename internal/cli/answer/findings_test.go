@@ -14,7 +14,7 @@ import (
 func TestStatusCountsUnlistedGroups(t *testing.T) {
 	listed := func(critical, warning int) []api.GroupFinding {
 		of := func(severity string, n int) []api.GroupFinding {
-			return slices.Repeat([]api.GroupFinding{{Finding: api.Finding{Severity: severity, Summary: "summary"}}}, n)
+			return slices.Repeat([]api.GroupFinding{{Severity: severity, Summary: "summary"}}, n)
 		}
 		return append(of("critical", critical), of("warning", warning)...)
 	}
@@ -42,9 +42,8 @@ func TestStatusCountsUnlistedGroups(t *testing.T) {
 
 func TestStatusShowsASharedCauseOnce(t *testing.T) {
 	finding := func(group, severity, cause string) api.GroupFinding {
-		return api.GroupFinding{Group: group, Finding: api.Finding{
-			Severity: severity, Summary: "a problem of " + group, Differential: &api.Differential{SharedID: cause},
-		}}
+		return api.GroupFinding{Group: group,
+			Severity: severity, Summary: "a problem of " + group, Differential: &api.Differential{SharedID: cause}}
 	}
 	groups := []api.GroupFinding{
 		finding("a", "critical", "quota/x"), finding("b", "critical", ""), finding("c\x1b", "critical", "quota/x"),

@@ -18,7 +18,7 @@ func TestOutageCountsGroupsOnlyIfAllAreKnown(t *testing.T) {
 			Partitions: api.PartitionCount{Count: 2, First: []api.NamedPartition{{Partition: 0}, {Partition: 1}}},
 		}
 		return NewWhatif(&api.Whatif[api.Prediction]{
-			Harm: api.Harm{Outages: []api.Outage{outage}}, Examined: []api.Examined{{Groups: 2}}, Completeness: c,
+			Outages: []api.Outage{outage}, Examined: []api.Examined{{Groups: 2}}, Completeness: c,
 		}, false)
 	}
 	const effect = " will be without a coordinator permanently: heartbeats and offset commits will fail"

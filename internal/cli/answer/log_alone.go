@@ -69,7 +69,7 @@ func NewLogOnly(id string, logs *applog.Result, server string, clock humanize.Cl
 	}
 	return &Explanation{
 		Group: id, Answer: a, Rebalances: []api.Rebalance{}, Episodes: []api.Episode{}, Gaps: []api.Gap{},
-		Scope: Scope{Missing: []api.Missing{missing}}, ClientLog: log, LogOnly: true,
+		Missing: []api.Missing{missing}, ClientLog: log, LogOnly: true,
 	}
 }
 

@@ -45,7 +45,7 @@ func TestStatusLeadsWithWhatIsBroken(t *testing.T) {
 	s.Warnings = []api.Reason{{What: "the disk is full"}}
 	s.Findings = []api.Finding{{Severity: "warning", Summary: "Broker 3 is down"}}
 	s.Attention = &api.Attention{Count: 1, Groups: []api.GroupFinding{
-		{Group: "mailer", Finding: api.Finding{Severity: "critical", Summary: "mailer is stalled"}},
+		{Group: "mailer", Severity: "critical", Summary: "mailer is stalled"},
 	}}
 	s.Lag.Worst = []api.LaggingGroup{{Group: "mailer"}, {Group: "archive"}}
 	require.Regexp(t, `^1 group needs attention
@@ -72,7 +72,7 @@ func TestStatusIsNotOKIfACLsHideGroups(t *testing.T) {
 func TestStatusIsNotOKIfLagIsUnknown(t *testing.T) {
 	behind := func(maxAgeMs *int64, readRate float64) *api.LagStatus {
 		l := api.Lag{State: "behind", MaxAgeMs: maxAgeMs, ReadRate: readRate}
-		return &api.LagStatus{Worst: []api.LaggingGroup{{Group: "mailer", GroupLag: api.GroupLag{Lag: l}}}}
+		return &api.LagStatus{Worst: []api.LaggingGroup{{Group: "mailer", Lag: l}}}
 	}
 	for _, c := range []struct {
 		lag          *api.LagStatus
@@ -94,8 +94,8 @@ func TestStatusIsNotOKIfLagIsUnknown(t *testing.T) {
 
 func TestStatusShowsAGrowingLagBeforeAHarmlessOne(t *testing.T) {
 	s := healthyStatus()
-	all := slices.Repeat([]api.GroupFinding{{Finding: api.Finding{Severity: "critical", Summary: "stalled"}}}, 9)
-	all = append(all, api.GroupFinding{LagIsGrowing: true, Finding: api.Finding{Severity: "warning", Summary: "hot partition"}})
+	all := slices.Repeat([]api.GroupFinding{{Severity: "critical", Summary: "stalled"}}, 9)
+	all = append(all, api.GroupFinding{LagIsGrowing: true, Severity: "warning", Summary: "hot partition"})
 	s.Attention = &api.Attention{Count: 13, Critical: 9, Warning: 4, Groups: all}
 	s.Lag.Worst = []api.LaggingGroup{{Group: "harmless"}}
 	got := statusText(s, display.TextFormat)

@@ -111,8 +111,8 @@ func addressesIn(v reflect.Value) (all []string) {
 		if host, port := v.FieldByName("Host"), v.FieldByName("Port"); port.IsValid() && host.String() != "" {
 			all = append(all, net.JoinHostPort(host.String(), strconv.FormatInt(port.Convert(reflect.TypeFor[int64]()).Int(), 10)))
 		}
-		for i := range v.NumField() {
-			all = append(all, addressesIn(v.Field(i))...)
+		for _, field := range v.Fields() {
+			all = append(all, addressesIn(field)...)
 		}
 	}
 	return all

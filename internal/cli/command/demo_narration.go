@@ -146,17 +146,18 @@ func nextSteps(l demoListeners, isPartial bool) string {
 	if address != defaultListen {
 		server = " --server http://" + address
 	}
-	text := "\nThe demo keeps running until you press Ctrl-C. Try these in another terminal:\n\n"
+	var text strings.Builder
+	text.WriteString("\nThe demo keeps running until you press Ctrl-C. Try these in another terminal:\n\n")
 	commands := []string{"status", "report mailer", "whatif --add-partitions orders=6"}
 	if isPartial {
 		commands = []string{"status", "verify", "topics"}
 	}
 	for _, command := range commands {
-		text += fmt.Sprintf("  kraftside %s%s\n", command, server)
+		text.WriteString(fmt.Sprintf("  kraftside %s%s\n", command, server))
 	}
-	text += fmt.Sprintf("\nThe web UI is at http://%s/\n", address)
+	text.WriteString(fmt.Sprintf("\nThe web UI is at http://%s/\n", address))
 	if l.admin != nil {
-		text += fmt.Sprintf("Kafka's own tools can use %s as the bootstrap server.\n", l.admin.Addr())
+		text.WriteString(fmt.Sprintf("Kafka's own tools can use %s as the bootstrap server.\n", l.admin.Addr()))
 	}
-	return text
+	return text.String()
 }

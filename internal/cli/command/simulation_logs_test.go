@@ -110,7 +110,7 @@ func readSnapshot(t *testing.T, name string, content []byte) simBatch {
 
 func snapshotOf(m *image.MetadataImage, at int64) simBatch {
 	p := m.Provenance()
-	return simBatch{Header: recordbatch.Header{BaseOffset: p.Offset, LeaderEpoch: p.Epoch, MaxTimestamp: p.AppendTime},
+	return simBatch{BaseOffset: p.Offset, LeaderEpoch: p.Epoch, MaxTimestamp: p.AppendTime,
 		snapshot: m, at: at}
 }
 

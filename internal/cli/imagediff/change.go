@@ -8,6 +8,7 @@ package imagediff
 import (
 	"fmt"
 	"reflect"
+	"strings"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/kafka"
@@ -204,17 +205,17 @@ func (t *object) shown() any {
 
 // text summarizes the fields of an object that was added or removed.
 func (t *object) text() string {
-	text := ""
+	var text strings.Builder
 	for _, f := range t.fields {
 		switch {
 		case f.name == "":
 			return " " + f.text
 		case f.detail || f.text == "none" || f.text == "[]" || f.text == redacted || f.shown == false:
 		case f.shown == true:
-			text += ", " + f.text
+			text.WriteString(", " + f.text)
 		default:
-			text += ", " + f.name + " " + f.text
+			text.WriteString(", " + f.name + " " + f.text)
 		}
 	}
-	return text
+	return text.String()
 }

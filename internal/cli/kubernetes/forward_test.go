@@ -84,12 +84,12 @@ func TestForward(t *testing.T) {
 }
 
 func TestEndpointWithHostNetwork(t *testing.T) {
-	settings := &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: "ks"}}
+	settings := &corev1.ConfigMapVolumeSource{Name: "ks"}
 	for listen, want := range map[string]int32{":9464": 9464, "[::]:7000": 7000, "": 0, "9464": 0, ":70000": 0} {
 		e, found := endpointOf(&corev1.Pod{Spec: corev1.PodSpec{
 			HostNetwork:    true,
 			InitContainers: []corev1.Container{{Name: containerName, Env: []corev1.EnvVar{{Name: "KRAFTSIDE_HTTP_LISTEN", Value: listen}}}},
-			Volumes:        []corev1.Volume{{Name: configVolume, VolumeSource: corev1.VolumeSource{ConfigMap: settings}}},
+			Volumes:        []corev1.Volume{{Name: configVolume, ConfigMap: settings}},
 		}})
 		require.Equal(t, want, e.port, listen)
 		require.Equal(t, want != 0, found, listen)

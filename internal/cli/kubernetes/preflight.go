@@ -82,7 +82,7 @@ var verbs = []string{"get", "list", "create", "patch"}
 func (c *Cluster) lacking(ctx context.Context) (lacking []string, err error) {
 	for _, verb := range verbs {
 		review := &authorizationv1.SelfSubjectAccessReview{
-			TypeMeta: metav1.TypeMeta{APIVersion: "authorization.k8s.io/v1", Kind: "SelfSubjectAccessReview"},
+			APIVersion: "authorization.k8s.io/v1", Kind: "SelfSubjectAccessReview",
 			Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &authorizationv1.ResourceAttributes{
 				Namespace: c.namespace, Verb: verb, Version: "v1", Resource: "pods",
 			}},

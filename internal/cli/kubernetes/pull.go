@@ -49,9 +49,9 @@ func (c *Cluster) startPull(ctx context.Context, broker *pod, node, image string
 	sidecar, like := broker.sidecar(), broker.Spec
 	deadline := int64(PullTimeout.Seconds())
 	p := &corev1.Pod{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
-		ObjectMeta: metav1.ObjectMeta{GenerateName: "kraftside-pull-",
-			Labels: map[string]string{"app.kubernetes.io/name": "kraftside-pull"}},
+		APIVersion: "v1", Kind: "Pod",
+		GenerateName: "kraftside-pull-",
+		Labels:       map[string]string{"app.kubernetes.io/name": "kraftside-pull"},
 		Spec: corev1.PodSpec{
 			NodeName: node, RestartPolicy: corev1.RestartPolicyNever, ActiveDeadlineSeconds: &deadline,
 			ServiceAccountName: like.ServiceAccountName, AutomountServiceAccountToken: new(bool),

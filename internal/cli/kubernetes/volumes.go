@@ -7,7 +7,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	scheduling "k8s.io/component-helpers/scheduling/corev1"
 )
 
@@ -69,7 +68,7 @@ func (c *Cluster) missingFiles(ctx context.Context, v corev1.Volume) (f finding,
 			corev1.VolumeProjection{ConfigMap: &corev1.ConfigMapProjection{LocalObjectReference: v.ConfigMap.LocalObjectReference, Optional: v.ConfigMap.Optional}})
 	case v.Secret != nil:
 		sources = append(sources,
-			corev1.VolumeProjection{Secret: &corev1.SecretProjection{LocalObjectReference: corev1.LocalObjectReference{Name: v.Secret.SecretName}, Optional: v.Secret.Optional}})
+			corev1.VolumeProjection{Secret: &corev1.SecretProjection{Name: v.Secret.SecretName, Optional: v.Secret.Optional}})
 	case v.Projected != nil:
 		sources = v.Projected.Sources
 	default:
@@ -236,6 +235,6 @@ func isReachable(volume *corev1.PersistentVolume, n *corev1.Node) bool {
 	if affinity == nil || affinity.Required == nil {
 		return true
 	}
-	matches, err := scheduling.MatchNodeSelectorTerms(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Labels: n.Labels}}, affinity.Required)
+	matches, err := scheduling.MatchNodeSelectorTerms(&corev1.Node{Labels: n.Labels}, affinity.Required)
 	return matches && err == nil
 }

@@ -55,7 +55,7 @@ type world struct {
 // newWorld returns a group with a critical finding that has no cause, or a healthy group if symptom is empty.
 func newWorld(symptom rootcause.Symptom, onset int) *world {
 	g := &api.Group{Group: "billing", ClientLibraries: []string{"Java"}, Diagnosis: &api.Diagnosis{}}
-	w := &world{Subject: Subject{ID: "billing", Group: g, Now: millis(0), Clock: humanize.Clock{Now: testNow, Zone: time.UTC}}, lists: map[string]array{}}
+	w := &world{ID: "billing", Group: g, Now: millis(0), Clock: humanize.Clock{Now: testNow, Zone: time.UTC}, lists: map[string]array{}}
 	if symptom != "" {
 		w.Onset, g.Diagnosis.Findings = millis(onset), []api.Finding{{
 			Kind: "stuck", Severity: "critical", Place: string(rootcause.UnknownPlace), Parts: shortanswer.Answer{Why: "Unknown."}.Parts(),

@@ -363,7 +363,7 @@ func TestRolloutThatChangesTheTopic(t *testing.T) {
 			w.Rebalances[0].Members[0].Before = &api.Assignment{"invoices": {0}}
 			w.member("10.0.0.9", 295, 0)
 			w.Group.SubscribedTopics = []string{"bills"}
-			w.Group.Lag = &api.GroupLag{Partitions: []api.PartitionLag{{Topic: "invoices", Note: "unsubscribed", Lag: api.Lag{Messages: new(int64(590))}}}}
+			w.Group.Lag = &api.GroupLag{Partitions: []api.PartitionLag{{Topic: "invoices", Note: "unsubscribed", Messages: new(int64(590))}}}
 			f := &w.Group.Diagnosis.Findings[0]
 			f.Kind, f.Differential, f.Partitions = kind, nil, api.Assignment{"invoices": {0}}
 			if kind == "" {

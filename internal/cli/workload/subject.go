@@ -77,7 +77,7 @@ func (s *Subject) members() (all []*member) {
 	add := func(id string, instanceID *string, clientID, host string, at int64) *member {
 		m := byID[id]
 		if m == nil {
-			m = &member{GroupMember: wording.GroupMember{ID: id, InstanceID: *cmp.Or(instanceID, new("")), ClientID: clientID, Host: host}, firstSeen: at}
+			m = &member{ID: id, InstanceID: *cmp.Or(instanceID, new("")), ClientID: clientID, Host: host, firstSeen: at}
 			byID[id], all = m, append(all, m)
 		}
 		m.lastSeen = at

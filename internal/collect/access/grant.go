@@ -70,12 +70,13 @@ func usesIAM(k *config.Kafka) bool {
 // DeniedTopics returns the failed check for topics that groups use, and that the principal may not describe.
 func DeniedTopics(names []string) Check {
 	const maxInCommand = 20
-	acl := "--operation Describe"
+	var acl strings.Builder
+	acl.WriteString("--operation Describe")
 	for _, name := range names[:min(len(names), maxInCommand)] {
-		acl += " --topic " + humanize.ShellWord(name)
+		acl.WriteString(" --topic " + humanize.ShellWord(name))
 	}
 	return Check{
-		Data: UsedTopics, ACL: acl,
+		Data: UsedTopics, ACL: acl.String(),
 		Problem: "not authorized to describe " + humanize.And(humanize.Limit(humanize.Names(names), humanize.MaxListed)),
 	}
 }

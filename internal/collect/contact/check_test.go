@@ -11,7 +11,7 @@ import (
 
 func TestSilenceOutlastsTheBrokerThatShowedIt(t *testing.T) {
 	still := readings.Contact{State: readings.Responds, At: 2, StillSince: 1}
-	asked, other := &node{role: role{id: 1}, contact: still}, &node{role: role{id: 2}, contact: still, offset: 7, offsetAt: 1}
+	asked, other := &node{id: 1, contact: still}, &node{id: 2, contact: still, offset: 7, offsetAt: 1}
 	asked.contact.Quorum = readings.Hangs
 	w := &Watcher{nodes: map[role]*node{asked.role: asked, other.role: other}}
 

@@ -73,7 +73,7 @@ func (n *node) register(endPoints []image.EndPoint, incarnation kafka.UUID, isFe
 	}
 	var next []*listener
 	for _, e := range endPoints[:min(len(endPoints), maxListeners)] {
-		l := &listener{Listener: readings.Listener{Name: e.Name, Address: addressOf(e)}}
+		l := &listener{Name: e.Name, Address: addressOf(e)}
 		same := slices.IndexFunc(n.listeners, func(old *listener) bool { return old.Address == l.Address })
 		replaced := slices.IndexFunc(n.listeners, func(old *listener) bool { return old.Name == e.Name })
 		switch {

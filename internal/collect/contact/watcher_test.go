@@ -234,7 +234,7 @@ func TestFailoverOrIdleLogCausesNoCheck(t *testing.T) {
 }
 
 func TestFailedRequestDoesNotConfirmTheQuorum(t *testing.T) {
-	q, n := &quorum{sentinel: 1}, &node{role: role{id: 1}, contact: readings.Contact{State: readings.Responds}}
+	q, n := &quorum{sentinel: 1}, &node{id: 1, contact: readings.Contact{State: readings.Responds}}
 	q.takeProgress(n, true, time.Now())
 	assert.False(t, q.isConfirmed)
 	assert.True(t, q.isStalled, "the other brokers must be checked")

@@ -62,7 +62,7 @@ func PreviewOf(ctx context.Context, broker *kgo.Broker, id string) *Preview {
 			}
 		}
 	})
-	fetched, c := &result{listing: listing{id: id}}, coordinator{broker}
+	fetched, c := &result{id: id}, coordinator{broker}
 	err := c.fetchOffsets(ctx, map[string]*result{id: fetched}, func(string) []topicPartition { return nil })
 	if requests.Finish(); g.State == "" || err != nil || fetched.fetchErr != nil {
 		return nil

@@ -258,7 +258,7 @@ func TestShareGroup(t *testing.T) {
 		w.Groups(0, `11 {"groupId":"g"} {"epoch":1}`)
 		report := func(count int64) {
 			for range 10 {
-				w.Shares = map[string][]lag.ShareOffset{"g": {{Partition: lag.Partition{Topic: "orders"}, At: time.Now().UnixMilli(), Start: 70, Lag: count}}}
+				w.Shares = map[string][]lag.ShareOffset{"g": {{Topic: "orders", At: time.Now().UnixMilli(), Start: 70, Lag: count}}}
 				w.Run(6 * time.Second)
 			}
 		}
@@ -282,7 +282,7 @@ func TestShareGroupWithoutLag(t *testing.T) {
 		orders := w.Topic("orders", 0)
 		w.Groups(0, `11 {"groupId":"g"} {"epoch":1}`)
 		dropped := &lag.Dropped{Records: 1}
-		w.Shares = map[string][]lag.ShareOffset{"g": {{Partition: lag.Partition{Topic: "orders"}, Start: 70, Lag: -1, Dropped: dropped}}}
+		w.Shares = map[string][]lag.ShareOffset{"g": {{Topic: "orders", Start: 70, Lag: -1, Dropped: dropped}}}
 		orders.Write(100)
 		w.Run(10 * time.Minute)
 		p := w.lag()
@@ -310,8 +310,8 @@ func TestShareGroupWithoutStartOffset(t *testing.T) {
 			for range 4 {
 				at := time.Now().UnixMilli()
 				w.Shares = map[string][]lag.ShareOffset{"g": {
-					{Partition: lag.Partition{Topic: "orders"}, At: at, Start: start, Lag: count},
-					{Partition: lag.Partition{Topic: "unused"}, At: at, Start: -1, Lag: -1},
+					{Topic: "orders", At: at, Start: start, Lag: count},
+					{Topic: "unused", At: at, Start: -1, Lag: -1},
 				}}
 				w.Run(10 * time.Second)
 			}

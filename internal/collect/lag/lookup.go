@@ -116,15 +116,13 @@ func (w lookupPlan) add(r groupReadState) {
 	}
 	if (wants || r.state > KeepsUp) && l.wantsCheck(now) {
 		at, _ := l.newest()
-		w.checks[l] = &pendingLookup{log: l, seen: at, Lookup: Lookup{
+		w.checks[l] = &pendingLookup{log: l, seen: at,
 			Partition: l.Partition, Offset: r.end - 1, End: r.end, Guess: at.likely - l.skew.likely,
-			Size: l.retention.Bytes >= 0, Tiered: l.retention.Bytes >= 0 && l.retention.Tiered,
-		}}
+			Size: l.retention.Bytes >= 0, Tiered: l.retention.Bytes >= 0 && l.retention.Tiered}
 	}
 	if r.wantsLogEnd(now) {
-		w.logEnds[l] = &pendingLookup{log: l, lookedAt: l.logEnd.at, round: now, Lookup: Lookup{
-			Partition: l.Partition, Offset: r.end, End: r.end, LogEnd: true,
-		}}
+		w.logEnds[l] = &pendingLookup{log: l, lookedAt: l.logEnd.at, round: now,
+			Partition: l.Partition, Offset: r.end, End: r.end, LogEnd: true}
 	}
 }
 
@@ -149,8 +147,8 @@ func (all pendingLookups) addLookup(r groupReadState, now int64) {
 		}
 	case e == nil || lookedAt < e.lookedAt || lookedAt == e.lookedAt && r.first < e.Offset:
 		all[l] = &pendingLookup{
-			Lookup: Lookup{Partition: l.Partition, Offset: r.first, End: r.end, Guess: guess, Stuck: r.mayBeHeld(now), Batches: r.wantsBatches(now)},
-			log:    l, groups: []*group{r.group}, lookedAt: lookedAt,
+			Partition: l.Partition, Offset: r.first, End: r.end, Guess: guess, Stuck: r.mayBeHeld(now), Batches: r.wantsBatches(now),
+			log: l, groups: []*group{r.group}, lookedAt: lookedAt,
 		}
 	}
 }

@@ -37,7 +37,7 @@ type readState struct {
 type mark struct{ at, offset int64 }
 
 func newReadState(l *log, c mark) readState {
-	return readState{log: l, committed: c.offset, next: c.offset, first: c.offset, end: -1, pace: pace{movedAt: c.at}}
+	return readState{log: l, committed: c.offset, next: c.offset, first: c.offset, end: -1, movedAt: c.at}
 }
 
 // commit records the group's current committed offset. empty indicates whether the group has no members.

@@ -41,7 +41,7 @@ func newHandoff(t *testing.T, rate int64) *handoff {
 
 func (r *handoff) start() {
 	r.tracker = lag.New(lag.Options{Pipeline: r.Pipeline, Now: r.Now, Source: func(context.Context, kafka.NodeID, *lag.Question) (*lag.Answer, error) {
-		return &lag.Answer{Ends: []lag.End{{Partition: lag.Partition{Topic: "orders"}, End: r.end(r.Now().Add(-r.stale)), Age: r.stale.Milliseconds()}}}, nil
+		return &lag.Answer{Ends: []lag.End{{Topic: "orders", End: r.end(r.Now().Add(-r.stale)), Age: r.stale.Milliseconds()}}}, nil
 	}})
 }
 

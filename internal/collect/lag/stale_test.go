@@ -33,7 +33,7 @@ func TestStaleReplicaTeachesNothing(t *testing.T) {
 		var end int64
 		var unread []string
 		tracker := lag.New(lag.Options{Pipeline: c.Pipeline, Source: func(context.Context, kafka.NodeID, *lag.Question) (*lag.Answer, error) {
-			return &lag.Answer{Ends: []lag.End{{Partition: lag.Partition{Topic: "orders"}, Start: max(0, end-60), End: end}}}, nil
+			return &lag.Answer{Ends: []lag.End{{Topic: "orders", Start: max(0, end-60), End: end}}}, nil
 		}})
 		run := func(d time.Duration, isInSync bool) {
 			for range d / (5 * time.Second) {
@@ -104,7 +104,7 @@ func TestIncidentDatesTheStallOfAShareGroup(t *testing.T) {
 		w.Groups(0, `10 {"groupId":"g","memberId":"m"} {"subscribedTopicNames":["orders"]}`, `11 {"groupId":"g"} {"epoch":1}`)
 		w.Run(time.Minute)
 		report := func(start int64) int64 {
-			w.Shares = map[string][]lag.ShareOffset{"g": {{Partition: lag.Partition{Topic: "orders"}, At: time.Now().UnixMilli(), Start: start, Lag: 9}}}
+			w.Shares = map[string][]lag.ShareOffset{"g": {{Topic: "orders", At: time.Now().UnixMilli(), Start: start, Lag: 9}}}
 			w.Run(6 * time.Second)
 			return w.lag().CommittedAt
 		}

@@ -24,7 +24,7 @@ func TestOwnerChangeWithoutACommit(t *testing.T) {
 		orders.Write(5)
 		w.join("a", `"orders"`, ownsOrders) // without an epoch bump, so that the start of the group is not known
 		w.Run(time.Minute)
-		want := lag.Uncommitted{Partition: lag.Partition{Topic: "orders"}, At: time.Now().UnixMilli(), Messages: 5}
+		want := lag.Uncommitted{Topic: "orders", At: time.Now().UnixMilli(), Messages: 5}
 		want.FilledAt = want.At - 56_000 // the second round
 		require.Equal(t, []lag.Uncommitted{want}, w.Tracker.Uncommitted("g"), "the member may have started at the end")
 		require.Nil(t, w.Tracker.Group("g"))

@@ -100,7 +100,7 @@ func TestBatchHeadersAreFetchedOnlyOnRequest(t *testing.T) {
 	}
 	var lookups []lag.Lookup
 	for number := range int32(partitions) {
-		lookups = append(lookups, lag.Lookup{Partition: lag.Partition{Topic: "orders", Number: number}, Offset: 1, End: 2, Batches: true})
+		lookups = append(lookups, lag.Lookup{Topic: "orders", Number: number, Offset: 1, End: 2, Batches: true})
 	}
 
 	broker := &fetchCounter{Requestor: client.Broker(0)}

@@ -105,7 +105,7 @@ func TestInterruptedSearchResumes(t *testing.T) {
 		for attempts := 0; found[0].Unfinished; attempts++ {
 			require.Less(t, attempts, 10)
 			ctx, cancel := context.WithTimeout(t.Context(), 600*time.Millisecond) // two steps
-			found, _ = broker.look(ctx, []lag.Lookup{{Partition: lag.Partition{Topic: "orders"}, Offset: 100, End: 3600, Guess: now}})
+			found, _ = broker.look(ctx, []lag.Lookup{{Topic: "orders", Offset: 100, End: 3600, Guess: now}})
 			cancel()
 		}
 		require.Equal(t, now-3500_000, found[0].Earliest)

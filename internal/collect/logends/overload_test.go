@@ -128,8 +128,8 @@ func TestCrowdedTopicDoesNotHedgeOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broker := NewBroker(1, &overloaded{producers: 1, crowded: "clicks"})
 		lookups := []lag.Lookup{
-			{Partition: lag.Partition{Topic: "clicks"}, End: 100, Stuck: true},
-			{Partition: lag.Partition{Topic: "orders"}, End: 100, Stuck: true},
+			{Topic: "clicks", End: 100, Stuck: true},
+			{Topic: "orders", End: 100, Stuck: true},
 		}
 		broker.look(t.Context(), lookups)
 		found, _ := broker.look(t.Context(), lookups)
@@ -179,7 +179,7 @@ func TestLookupBudgetCountsBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broker := &overloaded{producers: 6000} // 222 kB per partition
 		leader := NewLeader(NewBroker(1, broker), 2*time.Second, 1)
-		q := &lag.Question{Lookups: []lag.Lookup{{Partition: lag.Partition{Topic: "orders"}, End: 100, Stuck: true}}}
+		q := &lag.Question{Lookups: []lag.Lookup{{Topic: "orders", End: 100, Stuck: true}}}
 		for began := time.Now(); time.Since(began) < time.Minute; <-time.After(100 * time.Millisecond) {
 			_, err := leader.Answer(t.Context(), q)
 			require.NoError(t, err)
@@ -218,7 +218,7 @@ func TestSlowLookupDoesNotHoldUpCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broker := &overloaded{delays: map[kmsg.Key]time.Duration{kmsg.ListOffsets: time.Minute}}
 		leader := NewLeader(NewBroker(1, broker), 2*time.Second, 1)
-		q := &lag.Question{Lookups: []lag.Lookup{{Partition: lag.Partition{Topic: "orders"}, End: 100}}}
+		q := &lag.Question{Lookups: []lag.Lookup{{Topic: "orders", End: 100}}}
 		go leader.look(t.Context(), q.Lookups)
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -86,9 +86,9 @@ func (l *shareLog) respond(req kmsg.Request) (kmsg.Response, error) {
 
 // dropped polls once, and returns the number of dropped records, or -1 if it is unknown.
 func (l *shareLog) dropped() int64 {
-	list := []lag.ShareOffset{{Partition: lag.Partition{Topic: "orders"}}}
+	list := []lag.ShareOffset{{Topic: "orders"}}
 	for number := range l.others {
-		list = append(list, lag.ShareOffset{Partition: lag.Partition{Topic: "orders", Number: number + 1}})
+		list = append(list, lag.ShareOffset{Topic: "orders", Number: number + 1})
 	}
 	broker := func(kafka.NodeID) kmsg.Requestor { return respond(l.respond) }
 	if l.state.poll(context.Background(), l.topics, broker, map[string]shareOffsets{"g": {list: list}}); list[0].Dropped == nil {

@@ -148,7 +148,7 @@ func (s *Shares) read(g *kmsg.DescribeShareGroupOffsetsResponseGroup, version in
 	for _, t := range g.Topics {
 		for _, p := range t.Partitions {
 			one := lag.ShareOffset{
-				Partition: lag.Partition{Topic: t.Topic, Number: p.Partition}, At: at, Start: p.StartOffset, Lag: p.Lag,
+				Topic: t.Topic, Number: p.Partition, At: at, Start: p.StartOffset, Lag: p.Lag,
 			}
 			if version == 0 {
 				one.Lag = -1

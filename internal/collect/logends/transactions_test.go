@@ -36,7 +36,7 @@ func TestOldestTransactionIsIdentified(t *testing.T) {
 	brokers := func() []kmsg.Requestor { return []kmsg.Requestor{down, coordinator} }
 
 	var transactions Transactions
-	found := []lag.Found{{Partition: lag.Partition{Topic: "orders"}}, {Partition: lag.Partition{Topic: "orders", Number: 1}}}
+	found := []lag.Found{{Topic: "orders"}, {Topic: "orders", Number: 1}}
 	transactions.Identify(t.Context(), found, brokers)
 	require.Zero(t, requests, "no consumer is blocked")
 
@@ -46,7 +46,7 @@ func TestOldestTransactionIsIdentified(t *testing.T) {
 	require.Equal(t, &lag.Transaction{ID: "old", StartedAt: 2, TimeoutMs: 9}, found[0].Transaction)
 	require.Nil(t, found[1].Transaction)
 
-	found = []lag.Found{{Partition: lag.Partition{Topic: "returns"}, Note: lag.OpenTransaction}}
+	found = []lag.Found{{Topic: "returns", Note: lag.OpenTransaction}}
 	transactions.Identify(t.Context(), found, brokers)
 	require.Equal(t, &lag.Transaction{ID: "ending", StartedAt: 1, Ending: "PrepareAbort"}, found[0].Transaction)
 	require.Equal(t, 2, requests, "the listing is reused")

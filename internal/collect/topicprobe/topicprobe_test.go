@@ -108,7 +108,7 @@ func TestSizesAreCachedAndLimited(t *testing.T) {
 func TestPartitionsPerBrokerAreLimited(t *testing.T) {
 	b := new(broker)
 	l := leader{reader: b, turn: make(chan struct{}, 1)}
-	replicas := []replica{{Partition: lag.Partition{Topic: "a"}}, {Partition: lag.Partition{Topic: "b"}}}
+	replicas := []replica{{Topic: "a"}, {Topic: "b"}}
 	for range 2 {
 		want := []size{{replicas[0].Partition, 100, ""}, {replicas[1].Partition, -1, errTooManySizes.Error()}}
 		require.Equal(t, want, l.measure(t.Context(), replicas, 1))

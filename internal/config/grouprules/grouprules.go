@@ -121,8 +121,8 @@ func (l *List) resolve(group string) *Settings {
 // combine applies the rules from last to first, so that earlier rules override later ones.
 func combine(rules []*Rule) *Settings {
 	s, labels := new(Settings), map[string]string{}
-	for i := len(rules) - 1; i >= 0; i-- {
-		r := rules[i]
+	for _, r := range slices.Backward(rules) {
+
 		maps.Copy(labels, r.Labels)
 		if r.MaxLag != nil {
 			s.MaxLag = *r.MaxLag

@@ -88,7 +88,7 @@ func (d *diagnosis) findOutOfSync() *replicationFacts {
 				continue
 			}
 			one := replica{
-				link: link{Leader: p.Leader, Follower: id}, topic: p.Topic, number: p.Number,
+				Leader: p.Leader, Follower: id, topic: p.Topic, number: p.Number,
 				isBelowMinISR: d.isBelowMinISR(p.Topic, p.Partition), isAlone: len(p.Isr) == 1,
 			}
 			one.isThrottled = d.throttleOf(&one) != 0

@@ -32,10 +32,10 @@ func (d *diagnosis) checkBrokerDown() {
 		return
 	}
 	outage, stop := d.cluster.outageOf(id), d.cluster.Stops[id]
-	f := engine.Finding{Severity: severityOfOutage(&outage), Since: stop.Latest, SinceIsBound: !stop.IsExact}
-	f.Clause = d.Subject.String() + " is down"
-	f.NumPartitions = outage.UnderMinISR.Count
-	f.ImpactDetail = d.describeSingleReplica(&outage)
+	f := engine.Finding{Severity: severityOfOutage(&outage), Since: stop.Latest, SinceIsBound: !stop.IsExact,
+		Clause:        d.Subject.String() + " is down",
+		NumPartitions: outage.UnderMinISR.Count,
+		ImpactDetail:  d.describeSingleReplica(&outage)}
 	if stop.wasFailure() {
 		f.Pending = engine.OutagePending
 	}

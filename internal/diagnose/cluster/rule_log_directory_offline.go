@@ -140,7 +140,7 @@ func (d *diagnosis) countLostReplicas(topic string, number int32, p *image.Parti
 		}
 		lost := d.cluster.lostReplicas[id]
 		if lost == nil {
-			lost = &lostReplicas{Partitions: health.Partitions{First: []health.Partition{{Topic: topic, Number: number}}}}
+			lost = &lostReplicas{First: []health.Partition{{Topic: topic, Number: number}}}
 			d.cluster.lostReplicas[id] = lost
 		}
 		lost.Count++

@@ -46,8 +46,8 @@ func (d *diagnosis) checkQuorumLost() {
 	if !s.isQuorumLost {
 		return
 	}
-	f := engine.Finding{Severity: engine.Critical, Since: d.firstOccurrence(s.since), SinceIsBound: true, Confidence: rebalance.Likely}
-	f.Clause = "the controller quorum has no leader"
+	f := engine.Finding{Severity: engine.Critical, Since: d.firstOccurrence(s.since), SinceIsBound: true, Confidence: rebalance.Likely,
+		Clause: "the controller quorum has no leader"}
 	together := d.brokersLostWithQuorum(s)
 	f.Reach.Finding = func(effect *engine.Finding) bool {
 		isTogether := effect.Kind == brokerUnresponsive && slices.Contains(together, effect.Subject.NodeID())
@@ -127,8 +127,8 @@ func (d *diagnosis) checkBrokerUnresponsive() {
 		return
 	}
 	contact := d.cluster.contactWith(id)
-	f := engine.Finding{Severity: engine.Critical, Since: contact.Since, SinceIsBound: true}
-	f.Clause = d.Subject.String() + " does not respond"
+	f := engine.Finding{Severity: engine.Critical, Since: contact.Since, SinceIsBound: true,
+		Clause: d.Subject.String() + " does not respond"}
 	f.Reach.Victim = func(g *pipeline.Group) bool { return d.needsBroker(g, id) }
 	f.Reach.Group = func(g *pipeline.Group, _ *engine.Finding) bool { return d.needsBroker(g, id) }
 	text := wording.Diagnosis{

@@ -57,8 +57,8 @@ func (d *diagnosis) checkOfflinePartitions() {
 	if all.Leaderless.Count == 0 {
 		return
 	}
-	f := engine.Finding{Severity: engine.Critical, Clause: describeWorst(&all)}
-	f.Reach = engine.Reach{Partition: isOffline, Finding: isOfKind("underMinIsrPartitions", "underReplicated")}
+	f := engine.Finding{Severity: engine.Critical, Clause: describeWorst(&all),
+		Reach: engine.Reach{Partition: isOffline, Finding: isOfKind("underMinIsrPartitions", "underReplicated")}}
 	lastResort := "Bring back the replica with the newest records, which kafka-dump-log.sh shows. An unclean leader election loses " +
 		"the records that the new leader lacks."
 	d.Add(f, wording.Diagnosis{Summary: f.Clause, Impact: describeEffects(&all), Remedy: cmp.Or(describeRecovery(&all), lastResort)})
@@ -69,9 +69,9 @@ func (d *diagnosis) checkUnderMinISRPartitions() {
 	if all.UnderMinISR.Count == all.Leaderless.Count {
 		return
 	}
-	f := engine.Finding{Severity: engine.Critical}
-	f.Clause = describePartitions(&all.UnderMinISR, "is below min.insync.replicas", "are below min.insync.replicas")
-	f.Reach = engine.Reach{Partition: d.isBelowMinISR, Finding: isOfKind("underReplicated")}
+	f := engine.Finding{Severity: engine.Critical,
+		Clause: describePartitions(&all.UnderMinISR, "is below min.insync.replicas", "are below min.insync.replicas"),
+		Reach:  engine.Reach{Partition: d.isBelowMinISR, Finding: isOfKind("underReplicated")}}
 	text := wording.Diagnosis{Summary: f.Clause, Impact: describeEffects(&all), Evidence: d.describeTie(), Remedy: d.adviseOnMissingReplicas()}
 	awaited := filterReplicas(d.replicas().adding, func(one replica) bool { return one.isBelowMinISR })
 	if all.UnderReplicated.Count == 0 && len(awaited) > 0 {
@@ -86,8 +86,8 @@ func (d *diagnosis) checkUnderReplicated() {
 	if d.cluster.UnderReplicated.Count == 0 {
 		return
 	}
-	f := engine.Finding{Severity: engine.Warning}
-	f.Clause = describePartitions(&d.cluster.UnderReplicated, "is under-replicated", "are under-replicated")
+	f := engine.Finding{Severity: engine.Warning,
+		Clause: describePartitions(&d.cluster.UnderReplicated, "is under-replicated", "are under-replicated")}
 	d.Add(f, wording.Diagnosis{
 		Summary: f.Clause, Impact: "Such partitions tolerate fewer broker failures.",
 		Evidence: d.describeTie(), Remedy: d.adviseOnMissingReplicas(),

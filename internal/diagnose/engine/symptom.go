@@ -10,8 +10,8 @@ import (
 // incident.Symptom.OpensAfter and Pending.
 func (f *Finding) Symptom(timing func(*Finding) (opensAfter, pending int64)) incident.Symptom {
 	s := incident.Symptom{
-		Diagnosis: incident.Diagnosis{Finding: f.lastingStatement(), Alternatives: f.Differential.Prose(), IsAfterRepair: f.IsAfterRepair},
-		Current:   f.Parts, YieldsTo: f.YieldsTo,
+		Finding: f.lastingStatement(), Alternatives: f.Differential.Prose(), IsAfterRepair: f.IsAfterRepair,
+		Current: f.Parts, YieldsTo: f.YieldsTo,
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
 		Persists: (f.Persists || f.Rule.IsOutageEffect) && !f.isMuted, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
 	}

@@ -530,7 +530,7 @@ func TestUnknownFactsOnlyWeakenVerdicts(t *testing.T) {
 		if h.InPods {
 			asked = append(asked, podsExplain)
 		}
-		shown := &infer.PodEvidence{Reference: podfacts.Reference{Cause: podfacts.Cause(h.Name)}}
+		shown := &infer.PodEvidence{Cause: podfacts.Cause(h.Name)}
 		for range 50 {
 			q := inquireAfterward(new(engine.Finding))
 			q.Symptom, q.IsStall, q.Pods = stalled, true, podsExplain

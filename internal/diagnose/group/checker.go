@@ -75,8 +75,8 @@ func (c *Checker) check(g *pipeline.Group, brief bool) engine.Report {
 	d := &c.current
 	*d = diagnosis{
 		Shared: *c.shared, Subject: subject.OfGroup(g.ID), Brief: brief, UncheckedBy: d.UncheckedBy[:0],
-		Report: engine.Report{Findings: d.Findings[:0], Unchecked: d.Unchecked[:0]},
-		Group:  g, others: c.others, surroundings: c.surroundings,
+		Findings: d.Findings[:0], Unchecked: d.Unchecked[:0],
+		Group: g, others: c.others, surroundings: c.surroundings,
 		outdated: !c.shared.Freshness.IsCurrent(g.Partition), rebalances: c.shared.View.Rebalances(g.ID),
 		offsets: d.offsets[:0], pending: d.pending[:0], baseline: &c.profile, settings: c.shared.GroupRules.For(g.ID),
 	}

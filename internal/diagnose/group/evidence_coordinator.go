@@ -43,12 +43,12 @@ func (d *diagnosis) offsetsPartition() string {
 func (d *diagnosis) replicationStalls() (all []writeStall) {
 	for _, s := range slices.Backward(d.replication.Stalls) {
 		stall := writeStall{
-			period: period{From: s.From, Until: s.Until},
-			text:   "Records of " + d.offsetsPartition() + " became visible " + humanize.Seconds(s.Until-s.From) + " late.",
+			From: s.From, Until: s.Until,
+			text: "Records of " + d.offsetsPartition() + " became visible " + humanize.Seconds(s.Until-s.From) + " late.",
 		}
 		if s.Follower != kafka.NoNode {
 			stall = writeStall{
-				period: period{From: s.Until - replicaLagLimit, Until: s.Until}, isCertain: true,
+				From: s.Until - replicaLagLimit, Until: s.Until, isCertain: true,
 				text:   fmt.Sprintf("Broker %d fell out of the ISR of %s %s.", s.Follower, d.offsetsPartition(), engine.Ago(s.Until)),
 				detail: "Until then, writes waited for it.",
 			}
@@ -63,7 +63,7 @@ func (q *inquiry) writeStalls() []writeStall {
 	all := q.replicationStalls()
 	for _, e := range q.linesSinceOnset(brokerlog.WriteFailed, q.offsetsPartition()) {
 		isOfPartition := e.Topic != "" // a group's own write fails for many reasons
-		all = append(all, writeStall{period: period{From: e.Since - engine.MinGrace, Until: e.At}, text: quote(e),
+		all = append(all, writeStall{From: e.Since - engine.MinGrace, Until: e.At, text: quote(e),
 			isCertain: isOfPartition, isLogged: true})
 	}
 	return slices.DeleteFunc(all, func(s writeStall) bool {

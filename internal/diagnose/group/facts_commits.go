@@ -83,7 +83,7 @@ func (d *diagnosis) progress() (all []*lag.PartitionLag) {
 	for _, o := range d.offsets {
 		if d.subscribes(o.Topic) {
 			all = append(all, &lag.PartitionLag{
-				Partition: lag.Partition{Topic: o.Topic, Number: o.Partition}, Committed: o.Offset, CommittedAt: o.UnchangedSince + d.clockBehind,
+				Topic: o.Topic, Number: o.Partition, Committed: o.Offset, CommittedAt: o.UnchangedSince + d.clockBehind,
 			})
 		}
 	}

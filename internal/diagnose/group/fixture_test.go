@@ -52,7 +52,7 @@ func healthy(c *webtest.Cluster) *diagnosis {
 		Shared: engine.NewShared(c.View(), time.UnixMilli(0), nil), Subject: subject.OfGroup(g.ID),
 		Group: &pipeline.Group{Group: g, Coordinator: 1}, baseline: established(), surroundings: newSurroundings(c.View(), nil),
 		rebalances:   []*rebalance.Rebalance{{Epoch: 1, StartedAt: now - 2*hour, CompletedAt: now - 2*hour}},
-		knowsCommits: true, tracksLag: true, lag: &lag.Group{At: now, Lag: lag.Lag{State: lag.KeepsUp}},
+		knowsCommits: true, tracksLag: true, lag: &lag.Group{At: now, State: lag.KeepsUp},
 	}
 	d.Now, d.SkipsCauses, d.OutdatedMetadata = now, true, false
 	d.Configs = brokerconfig.Configs{Log: d.Image.Configs()}
@@ -66,8 +66,8 @@ func healthy(c *webtest.Cluster) *diagnosis {
 			Topic: "orders", Partition: int32(i), Offset: 50, CommitTimestamp: now, UnchangedSince: now, ProducerID: -1,
 		})
 		d.lag.Partitions = append(d.lag.Partitions, lag.PartitionLag{
-			Partition: lag.Partition{Topic: "orders", Number: int32(i)}, Committed: 50, End: 1_000_000, CommittedAt: now,
-			Lag: lag.Lag{State: lag.KeepsUp, LossIn: lag.None, ReadRate: 10, WriteRate: 10},
+			Topic: "orders", Number: int32(i), Committed: 50, End: 1_000_000, CommittedAt: now,
+			State: lag.KeepsUp, LossIn: lag.None, ReadRate: 10, WriteRate: 10,
 		})
 	}
 	return d
@@ -177,7 +177,7 @@ func (d *diagnosis) commitAfterEviction(distance int64) {
 // uncommit replaces the committed offset of the last partition that has one with an empty log.
 func (d *diagnosis) uncommit(partition int32) *lag.Uncommitted {
 	d.offsets, d.lag.Partitions = d.offsets[:len(d.offsets)-1], d.lag.Partitions[:len(d.offsets)-1]
-	d.uncommitted = append(d.uncommitted, lag.Uncommitted{Partition: lag.Partition{Topic: "orders", Number: partition}, At: now})
+	d.uncommitted = append(d.uncommitted, lag.Uncommitted{Topic: "orders", Number: partition, At: now})
 	return &d.uncommitted[len(d.uncommitted)-1]
 }
 

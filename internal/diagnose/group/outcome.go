@@ -23,7 +23,7 @@ func (d *diagnosis) lateLimits(topic string) (warning, critical int64) {
 	if e.Habit == baseline.Unknown {
 		e.Critical = max(e.Warning, baseline.EstablishedAfter)
 	}
-	usual := d.baseline.TimeLag.Highest() + d.designedDelay(&lag.PartitionLag{Partition: lag.Partition{Topic: topic}})
+	usual := d.baseline.TimeLag.Highest() + d.designedDelay(&lag.PartitionLag{Topic: topic})
 	return usual + e.Warning, usual + e.Critical
 }
 

@@ -44,12 +44,12 @@ func TestCrashLoop(t *testing.T) {
 		},
 		"crash loop before the first commit": {func(d *diagnosis) {
 			d.offsets, d.lag = nil, nil
-			d.uncommitted = []lag.Uncommitted{{Partition: lag.Partition{Topic: "orders"}, Messages: 9}}
+			d.uncommitted = []lag.Uncommitted{{Topic: "orders", Messages: 9}}
 			d.depart("a", "a", "a")
 		}, []string{"warning crashLoop"}},
 		"crash loop on a new message before the first commit": {func(d *diagnosis) {
 			d.offsets, d.lag = nil, nil
-			d.uncommitted = []lag.Uncommitted{{Partition: lag.Partition{Topic: "orders"}, Messages: 9, DeliveredAt: now - minute}}
+			d.uncommitted = []lag.Uncommitted{{Topic: "orders", Messages: 9, DeliveredAt: now - minute}}
 			d.depart("a", "a", "a")
 		}, []string{"critical crashLoop"}},
 		"restarts with an idle partition": {func(d *diagnosis) { d.offsets[0].UnchangedSince = now - minute; d.depart("a", "a", "a") }, nil},

@@ -13,7 +13,7 @@ func TestOffsetResetApplied(t *testing.T) {
 		}, []string{"warning offsetResetApplied"}},
 		"has been reset, as advised": {func(d *diagnosis) {
 			d.uncommitted = []lag.Uncommitted{{
-				Partition: lag.Partition{Topic: "orders"}, Committed: true, DeliveredAt: now - 20*minute, Reset: lag.Reset{Count: 1, At: now - 9*minute},
+				Topic: "orders", Committed: true, DeliveredAt: now - 20*minute, Reset: lag.Reset{Count: 1, At: now - 9*minute},
 			}}
 			d.event(groups.OffsetsRewound, 6*minute, 1, false)
 		}, []string{"info offsetsRewound"}},

@@ -116,7 +116,7 @@ func TestOffsetsRewound(t *testing.T) {
 		},
 		"past rewind while the commits are read again": {func(d *diagnosis) {
 			d.event(groups.OffsetsRewound, 10*minute, 1, true)
-			d.events[0].From, d.lag = 900, &lag.Group{At: now, Lag: lag.Lag{Problem: wording.LagCommitsLoading}}
+			d.events[0].From, d.lag = 900, &lag.Group{At: now, Problem: wording.LagCommitsLoading}
 		}, []string{"info offsetsRewound"}},
 		"retried commit after a reset": {func(d *diagnosis) {
 			d.event(groups.OffsetsRewound, 4*minute, 1, false)

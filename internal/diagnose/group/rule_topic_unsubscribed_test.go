@@ -20,7 +20,7 @@ func (d *diagnosis) drop(ago, consumedFor int64, left bool) {
 	}
 	d.offsets = append(d.offsets, groups.CommittedOffset{Topic: "returns", Offset: 7, CommitTimestamp: now - ago, ProducerID: -1})
 	d.lag.Partitions = append(d.lag.Partitions, lag.PartitionLag{
-		Partition: lag.Partition{Topic: "returns"}, Committed: 7, Note: lag.Unsubscribed, Lag: lag.Lag{LossIn: lag.None},
+		Topic: "returns", Committed: 7, Note: lag.Unsubscribed, LossIn: lag.None,
 	})
 	d.stall(2, 314, ago)
 	d.baseline.Topics = append(d.baseline.Topics, baseline.Topic{Name: "returns", Rhythm: runningFor(consumedFor, 5*second).Rhythm("orders")})

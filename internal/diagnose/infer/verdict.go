@@ -105,7 +105,7 @@ func YieldToApplicationEvidence(all []Judgment) {
 		case engine.Every(shown, j.explains):
 			j.ClientEvent = shown[0].ClientEvent
 		default:
-			*j = Judgment{Hypothesis: j.Hypothesis, Fact: Fact{RefinedTitle: j.RefinedTitle}, Verdict: rootcause.CannotTell, Fit: PointedTo}
+			*j = Judgment{Hypothesis: j.Hypothesis, RefinedTitle: j.RefinedTitle, Verdict: rootcause.CannotTell, Fit: PointedTo}
 		}
 	}
 }

@@ -37,7 +37,7 @@ func (f *findings) restart(id kafka.NodeID) *restart {
 		if f.restarts == nil {
 			f.restarts = make(map[kafka.NodeID]*restart)
 		}
-		r = &restart{Restart: Restart{Broker: id}}
+		r = &restart{Broker: id}
 		f.restarts[id] = r
 	}
 	return r

@@ -117,7 +117,7 @@ func (r *Registry) entry(described image.Topic, now int64) *topic {
 		if len(r.topics) >= maxTopics {
 			return nil
 		}
-		t = &topic{row: row{ID: described.ID()}}
+		t = &topic{ID: described.ID()}
 		r.topics[strings.Clone(described.Name())] = t
 	}
 	if t.ID != described.ID() { // its offsets start over, and its producers are expected to continue

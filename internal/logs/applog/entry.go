@@ -48,7 +48,7 @@ func keep(dst, text []byte) []byte { return append(dst[:0], text[:min(len(text),
 
 func (e *entry) reset(level logline.Level) {
 	*e = entry{
-		isOpen: true, level: level, position: position{offset: -1},
+		isOpen: true, level: level, offset: -1,
 		message: e.message[:0], telling: e.telling[:0], root: e.root[:0], line: e.line[:0], header: e.header[:0],
 	}
 }

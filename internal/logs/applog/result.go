@@ -108,7 +108,7 @@ func (r *Result) observeStream(s *stream) {
 	}
 	// A Kafka Connect worker starts other connectors at any time.
 	if i := slices.IndexFunc(s.others, func(o otherGroup) bool { return o.entry > s.lastOwn }); i >= 0 && s.lastOwn > 0 && !s.runsTasks {
-		o := observation{Event: facts.Event{Kind: facts.OtherGroup, Count: 1, IsFinal: true, Offset: -1}, stream: s, other: s.others[i].id, score: 50}
+		o := observation{Kind: facts.OtherGroup, Count: 1, IsFinal: true, Offset: -1, stream: s, other: s.others[i].id, score: 50}
 		if o.Last = s.actual(s.others[i].at.At, s.others[i].at.Form); !s.others[i].isBound {
 			o.Since = o.Last
 		}
@@ -161,10 +161,9 @@ func (c *cluster) observe() observation {
 	if c.isBound {
 		run.count = c.bursts.total()
 	}
-	o := observation{stream: s, cluster: c, Event: facts.Event{
+	o := observation{stream: s, cluster: c,
 		Kind: c.kind, Code: c.code, Count: run.count, Last: s.actual(run.last, c.form), Topic: c.topic, Partition: c.partition, Offset: c.offset,
-		IsFinal: c.lastEntry > max(s.lastJoinOf(c.consumer), s.lastResume), Dependency: c.dependency, SparesProcess: c.endsThread,
-	}}
+		IsFinal: c.lastEntry > max(s.lastJoinOf(c.consumer), s.lastResume), Dependency: c.dependency, SparesProcess: c.endsThread}
 	o.IsFinal = o.IsFinal && !s.rejoinsAfterRotation()
 	// In a process with several groups, an entry that names none may be about any of them.
 	endsAll := c.isCrash && !c.endsThread

@@ -157,7 +157,7 @@ func (s *stream) endEntry() {
 	if !e.isFailure() || e.marks&(skipsMessage|dropsAtInfo) != 0 { // the message is not holding anything up
 		e.position = position{offset: -1}
 	}
-	key := clusterKey{stream: s, kind: kind, form: e.at.Form, isBound: e.isBound, owner: e.owner, position: position{offset: -1}}
+	key := clusterKey{stream: s, kind: kind, form: e.at.Form, isBound: e.isBound, owner: e.owner, offset: -1}
 	if e.marks&(endsConsumer|sparesConsumer) == endsConsumer {
 		e.isCrash, e.endsThread, s.lastConsumerEnd = true, true, s.entries-1
 	}

@@ -2,6 +2,7 @@ package brokerlog
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 )
 
@@ -96,13 +97,13 @@ func (t *template) match(message []byte, c *captures) bool {
 // which each field starts as late as possible has it too.
 func (t *template) hasOneGroup(message []byte, found span) bool {
 	end := len(message) - len(t.literals[len(t.fields)])
-	for i := len(t.fields) - 1; i >= 0; i-- {
+	for i, v := range slices.Backward(t.fields) {
 		literal, from := 0, len(t.literals[0])
 		if i > 0 {
 			literal = lastIndex(message[:end], t.literals[i])
 			from = literal + len(t.literals[i])
 		}
-		if t.fields[i] == group {
+		if v == group {
 			return found == span{from, end}
 		}
 		end = literal

@@ -49,7 +49,7 @@ func (b *block) tail() []byte { return b.buf[b.used:] }
 // NewReader returns a Reader for src, whose first byte is at the given position in the file. Errors and Position report
 // file positions.
 func NewReader(src io.Reader, position int64) *Reader {
-	return &Reader{position: position, blocks: &inline{filler: filler{src: src, position: position}}}
+	return &Reader{position: position, blocks: &inline{src: src, position: position}}
 }
 
 // ReadAhead is like NewReader, but reads and validates batches on a goroutine while the caller processes earlier ones.

@@ -35,7 +35,7 @@ func TestLocalRetention(t *testing.T) {
 		b := image.NewBuilder(image.Empty())
 		for setting := range strings.FieldsSeq(settings) {
 			name, value, _ := strings.Cut(setting, "=")
-			b.SetConfig(image.Config{ConfigResource: image.ConfigResource{Type: image.TopicConfig, Name: "orders"}, Key: name, Value: value})
+			b.SetConfig(image.Config{Type: image.TopicConfig, Name: "orders", Key: name, Value: value})
 		}
 		told := new(Told).With(1, []Config{{Name: "log.local.retention.ms", Value: "60"}})
 		require.Equal(t, want, Configs{Log: b.Build(image.Provenance{}).Configs(), Told: told}.LocalRetention("orders", 1), settings)

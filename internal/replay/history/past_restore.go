@@ -57,7 +57,7 @@ func (r *restoring) row(key, value []byte) error {
 		}
 		r.begun, r.past.complete = true, r.base.Complete
 		r.points = []undoPoint{{
-			Provenance: image.Provenance{Offset: r.base.Offset, Epoch: r.base.Epoch, AppendTime: r.base.Time},
+			Offset: r.base.Offset, Epoch: r.base.Epoch, AppendTime: r.base.Time,
 		}}
 		return nil
 	case len(key) == 9 && key[0] == changeRow && r.begun:

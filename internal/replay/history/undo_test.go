@@ -31,11 +31,11 @@ func TestUndo(t *testing.T) {
 			undone = append(undone, w.apply(t, messages...))
 		}
 		back := w.image
-		for i := len(before) - 1; i >= 0; i-- {
+		for i, b := range slices.Backward(before) {
 			var err error
-			back, err = redo(back, undone[i], before[i].Provenance())
+			back, err = redo(back, undone[i], b.Provenance())
 			require.NoError(t, err, "seed %d", seed)
-			require.Equal(t, essence(before[i]), essence(back), "seed %d", seed)
+			require.Equal(t, essence(b), essence(back), "seed %d", seed)
 		}
 	}
 }

@@ -52,8 +52,8 @@ func (codes errorCodes) cover(v reflect.Value) bool {
 	if code := v.FieldByName("ErrorCode"); code.IsValid() && slices.Contains(codes, int16(code.Int())) {
 		return true
 	}
-	for i := range v.NumField() {
-		list := v.Field(i)
+	for _, list := range v.Fields() {
+		list := list
 		if list.Kind() == reflect.Slice && list.Len() > 0 && codes.coverAll(list) {
 			return true
 		}

@@ -34,7 +34,7 @@ func TestEnds(t *testing.T) {
 	)
 	q := &lag.Question{
 		Ends:    []lag.Partition{{Topic: "orders"}, led, {Topic: "orders", Number: -1}, {Topic: "orders", Number: 2}, {Topic: "../orders", Number: 1}},
-		Lookups: []lag.Lookup{{Partition: led, Offset: 5, End: 70}, {Partition: lag.Partition{Topic: "../orders"}}},
+		Lookups: []lag.Lookup{{Partition: led, Offset: 5, End: 70}, {Topic: "../orders"}},
 	}
 	a, err := one.server.AskPeer(t.Context(), 2, q)
 	require.NoError(t, err)

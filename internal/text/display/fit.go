@@ -23,12 +23,13 @@ func (t *Text) Fit(indent string, rows [][]string) {
 	rows = t.shortened(t.renamed(rows))
 	widths, between := fitting(width(indent), rows)
 	for _, row := range rows {
-		line := indent
+		var line strings.Builder
+		line.WriteString(indent)
 		for i, cell := range row[:max(0, len(row)-1)] {
-			line += cell + strings.Repeat(" ", max(0, widths[i]-width(cell))+between)
+			line.WriteString(cell + strings.Repeat(" ", max(0, widths[i]-width(cell))+between))
 		}
 		if len(row) > 0 {
-			t.Printf("%s\n", strings.TrimRight(hang(line, row[len(row)-1], width(indent)+4), " "))
+			t.Printf("%s\n", strings.TrimRight(hang(line.String(), row[len(row)-1], width(indent)+4), " "))
 		}
 	}
 }

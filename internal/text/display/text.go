@@ -136,14 +136,15 @@ func (t *Text) Table(indent string, rows [][]string) {
 		}
 	}
 	for _, row := range rows {
-		line := indent
+		var line strings.Builder
+		line.WriteString(indent)
 		for i, cell := range row {
-			line += cell
+			line.WriteString(cell)
 			if i < len(row)-1 {
-				line += strings.Repeat(" ", widths[i]-width(cell)+gap)
+				line.WriteString(strings.Repeat(" ", widths[i]-width(cell)+gap))
 			}
 		}
-		t.Printf("%s\n", strings.TrimRight(line, " "))
+		t.Printf("%s\n", strings.TrimRight(line.String(), " "))
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // This file checks that a verdict does not rest on what the simulation had to assume.
@@ -20,7 +19,7 @@ import (
 // violations returns the results of a simulation that are not safe, apart from those about the quorum, which no assumption affects.
 func (c *Cluster) violations(simulated *whatif.Plan, p plan) []check {
 	outages, _ := simulated.Outages(c.Configs.Told)
-	facts := Facts{Harm: api.Harm{Outages: whatif.OutagesToAPI(outages)}}
+	facts := Facts{Outages: whatif.OutagesToAPI(outages)}
 	all := slices.Concat(lostMessages(simulated, p), facts.outages(), lastCopies(simulated, p))
 	return slices.DeleteFunc(all, func(one check) bool { return one.Verdict != Unsafe })
 }

@@ -12,8 +12,8 @@ import (
 
 func member(id, client, host string) Member {
 	return Member{
-		GroupMember: wording.GroupMember{ID: id, ClientID: client, Host: host},
-		Poll:        wording.PollLimit{Ms: 300_000, IsPollInterval: true},
+		ID: id, ClientID: client, Host: host,
+		Poll: wording.PollLimit{Ms: 300_000, IsPollInterval: true},
 	}
 }
 

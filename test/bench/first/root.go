@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -90,9 +91,9 @@ func (r *root) run(ctx context.Context, c command, tools string) ([]byte, error)
 
 // close kills the background commands in reverse order.
 func (r *root) close() (err error) {
-	for i := len(r.running) - 1; i >= 0; i-- {
-		err = errors.Join(err, r.running[i].Process.Kill())
-		_ = r.running[i].Wait() // it was killed
+	for _, v := range slices.Backward(r.running) {
+		err = errors.Join(err, v.Process.Kill())
+		_ = v.Wait() // it was killed
 	}
 	return err
 }

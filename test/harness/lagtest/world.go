@@ -50,7 +50,7 @@ type Reader struct {
 func New(tb testing.TB, st *store.Store) *World {
 	w := &World{
 		Cluster:  webtest.New(tb, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Store: st}),
-		Broker:   Broker{Logs: make(map[string]*Log)},
+		Logs:     make(map[string]*Log),
 		Interval: 2 * time.Second, Told: make(map[string]int64), tb: tb, ids: map[string]int{kafka.OffsetsTopic: 9},
 	}
 	w.Metadata(

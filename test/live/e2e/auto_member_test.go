@@ -209,7 +209,7 @@ func (g *autoMember) streams(ctx context.Context, broker *kgo.Broker) (int16, er
 	req.Group, req.MemberID, req.MemberEpoch, req.RebalanceTimeoutMillis = g.id, g.member, g.epoch, 60_000
 	req.ActiveTasks, req.StandbyTasks, req.WarmupTasks = append([]kmsg.TaskIDs{}, g.tasks...), []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
 	if g.epoch == 0 {
-		req.ProcessID, req.ClientTags = kmsg.StringPtr(g.member), []kmsg.StreamsGroupHeartbeatRequestClientTag{}
+		req.ProcessID, req.ClientTags = new(g.member), []kmsg.StreamsGroupHeartbeatRequestClientTag{}
 		topology := kmsg.NewStreamsGroupHeartbeatRequestTopology()
 		topology.Epoch = 1
 		topology.Subtopologies = []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{

@@ -250,11 +250,11 @@ func staticMember(s *scene) {
 func assignorChanges(s *scene) {
 	s.create("orders", 2)
 	a := s.manualMember("a", "orders")
-	a.state.ServerAssignor = kmsg.StringPtr("uniform")
+	a.state.ServerAssignor = new("uniform")
 	a.beat()
 	s.settle(a)
 	s.begin("consumer-assignor-changed")
-	a.state.ServerAssignor = kmsg.StringPtr("range")
+	a.state.ServerAssignor = new("range")
 	a.beat()
 	s.settle(a)
 	s.end()

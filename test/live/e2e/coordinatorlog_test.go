@@ -91,9 +91,8 @@ func (l *coordinatorLog) run() {
 }
 
 func (l *coordinatorLog) add(r *kgo.Record) error {
-	e := offsetslog.Entry{Record: groups.Record{
-		Offset: kafka.Offset(r.Offset), Timestamp: r.Timestamp.UnixMilli(), ProducerID: r.ProducerID, Key: r.Key, Value: r.Value,
-	}}
+	e := offsetslog.Entry{
+		Offset: kafka.Offset(r.Offset), Timestamp: r.Timestamp.UnixMilli(), ProducerID: r.ProducerID, Key: r.Key, Value: r.Value}
 	if !r.Attrs.IsTransactional() {
 		e.ProducerID = -1
 	}

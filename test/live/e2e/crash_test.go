@@ -358,7 +358,7 @@ func (c *fixture) disturb(ctx context.Context, random *rand.Rand, i int) error {
 		return unless(errors.Join(err, r.Err), kerr.UnknownTopicOrPartition)
 	case 2:
 		_, err := c.admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{
-			{Op: kadm.SetConfig, Name: "retention.ms", Value: kadm.StringPtr(fmt.Sprint(1000000 + i))},
+			{Op: kadm.SetConfig, Name: "retention.ms", Value: new(fmt.Sprint(1000000 + i))},
 		}, "out")
 		return err
 	}

@@ -180,7 +180,7 @@ func (c *fixture) staticReturns(t *testing.T) {
 	c.static.end()
 	// The leave heartbeat that the client sends on close lacks the instance ID and is rejected, so send one here.
 	req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	req.Group, req.MemberID, req.MemberEpoch, req.InstanceID = c.static.id, shown.Members[0].ID, -2, kmsg.StringPtr("instance")
+	req.Group, req.MemberID, req.MemberEpoch, req.InstanceID = c.static.id, shown.Members[0].ID, -2, new("instance")
 	resp, err := req.RequestWith(within(t), c.client)
 	require.NoError(t, err)
 	require.NoError(t, kerr.ErrorForCode(resp.ErrorCode))

@@ -208,7 +208,7 @@ func (w *world) alterConfig(t testing.TB, kind kmsg.ConfigResourceType, name str
 	one.ResourceType, one.ResourceName = kind, name
 	for key, value := range values {
 		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		c.Name, c.Value = key, kmsg.StringPtr(value)
+		c.Name, c.Value = key, new(value)
 		if value == "" {
 			c.Op, c.Value = kmsg.IncrementalAlterConfigOpDelete, nil
 		}

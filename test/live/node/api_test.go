@@ -35,7 +35,7 @@ func newAPIClient(t *testing.T) *apiClient {
 	require.NoError(t, err)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(certificate)
-	c := &apiClient{Client: http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true}}}
+	c := &apiClient{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true}}
 	c.token, _, _ = strings.Cut(string(tokens), ",")
 	return c
 }

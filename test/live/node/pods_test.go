@@ -49,7 +49,7 @@ func TestPods(t *testing.T) {
 	})
 	t.Run("demo", recordDemo)
 	t.Run("scale", func(t *testing.T) {
-		startShop(t, []podfaults.Case{{Group: "shipping", Workload: podfaults.Workload{Replicas: 1}, Message: "oom"}}, briefly).measure(t)
+		startShop(t, []podfaults.Case{{Group: "shipping", Replicas: 1, Message: "oom"}}, briefly).measure(t)
 	})
 }
 

@@ -90,7 +90,7 @@ func decodeAlertmanager(t *testing.T, body []byte) (messages []message) {
 	assert.NotContains(t, fmt.Sprint(alerts), mentionGroup)
 	for _, a := range alerts {
 		messages = append(messages, message{
-			alert:  alert{kind: a.Labels["kind"], group: a.Labels["group"], broker: a.Labels["broker"]},
+			kind: a.Labels["kind"], group: a.Labels["group"], broker: a.Labels["broker"],
 			status: a.Status, cluster: a.Labels["cluster"], severity: a.Labels["severity"], alertname: a.Labels["alertname"],
 			summary: a.Annotations["summary"], evidence: a.Annotations["description"], remedy: a.Annotations["remedy"],
 			link: a.GeneratorURL,
@@ -112,7 +112,7 @@ func decodeWebhook(t *testing.T, body []byte) []message {
 	assert.NotEmpty(t, w.ID, "%s", body)
 	assert.Zero(t, w.Suppressed, "the rate limit must not be what keeps the counts low: %s", body)
 	return []message{{
-		alert:  alert{kind: w.Kind, group: w.Group, broker: w.Broker.String()},
+		kind: w.Kind, group: w.Group, broker: w.Broker.String(),
 		status: w.Status, cluster: w.Cluster, severity: w.Severity, id: w.ID,
 		summary: w.Summary, evidence: w.Evidence, remedy: w.Remedy, link: w.URL,
 	}}

@@ -418,18 +418,18 @@ func (m *replay) sampleGroups(t *testing.T, client *http.Client, all map[string]
 
 // sample adds a diagnosis from a list of groups, which omits the candidates. It requests those if they may have changed.
 func (m *replay) sample(t *testing.T, client *http.Client, id string, o *observation, listed diagnosis) {
-	outline := ""
+	var outline strings.Builder
 	for _, f := range listed.Findings {
 		if f.Differential != nil {
-			outline += fmt.Sprint(f.Kind, f.Place, f.leadingCause(), f.suspects())
+			outline.WriteString(fmt.Sprint(f.Kind, f.Place, f.leadingCause(), f.suspects()))
 		}
 	}
-	if outline != "" && (outline != o.outline || time.Since(o.detailedAt) >= m.detailInterval) {
+	if outline.String() != "" && (outline.String() != o.outline || time.Since(o.detailedAt) >= m.detailInterval) {
 		var g struct{ Diagnosis diagnosis }
 		get(t, client, "/v1/groups/"+url.PathEscape(id), &g)
 		listed, o.detailedAt = g.Diagnosis, time.Now()
 	}
-	o.samples, o.outline = append(o.samples, sample{time.Now(), listed}), outline
+	o.samples, o.outline = append(o.samples, sample{time.Now(), listed}), outline.String()
 }
 
 // betweenTicks moves t within its second, away from the whole second at which a sidecar's periodic tasks run.

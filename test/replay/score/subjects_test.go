@@ -24,7 +24,7 @@ func outageJudge(truth Truth) *judge {
 	return &judge{
 		Truth: &truth, Run: &run, faults: subjectFaults([]Run{run}, map[string]Truth{"g": truth}),
 		observation: &observation{isWatching: func(time.Time) bool { return true }},
-		grade:       grade{timeToPage: -1, errors: make(map[string]string)},
+		timeToPage:  -1, errors: make(map[string]string),
 	}
 }
 
@@ -118,7 +118,7 @@ func TestFindingsAreCheckedAgainstTheRecording(t *testing.T) {
 		{13, Broker(3), "brokerDown", "warning", []string{"finding brokerDown"}},
 	} {
 		j := subjectJudge{subject: c.subject, recording: recording}
-		f := finding{Finding: api.Finding{Kind: c.kind, Severity: c.severity}}
+		f := finding{Kind: c.kind, Severity: c.severity}
 		assert.Equal(t, c.want, j.falsehoods(&f, recording.Start().Add(c.minute*time.Minute)), "%+v", c)
 	}
 	killed := subjectJudge{subject: Broker(1), recording: recording}

@@ -6,6 +6,7 @@ import (
 	"encoding/asn1"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -32,9 +33,9 @@ var keywords = map[string]string{
 // RFC 2253, so the last RDN comes first.
 func distinguishedName(name pkix.RDNSequence) string {
 	var parts []string
-	for i := len(name) - 1; i >= 0; i-- {
+	for _, n := range slices.Backward(name) {
 		var set []string
-		for _, a := range name[i] {
+		for _, a := range n {
 			set = append(set, attribute(a))
 		}
 		parts = append(parts, strings.Join(set, "+"))

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/pem"
 	"io"
+	"maps"
 	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -77,9 +78,7 @@ func newVariant(p *program) (v variant, err error) {
 
 func labels(p *program) map[string]string {
 	all := map[string]string{"org.opencontainers.image.created": p.time().Format(time.RFC3339)}
-	for key, value := range fixedLabels {
-		all[key] = value
-	}
+	maps.Copy(all, fixedLabels)
 	for key, value := range map[string]string{"version": p.version, "revision": p.setting("vcs.revision")} {
 		if value != "" {
 			all["org.opencontainers.image."+key] = value
@@ -157,7 +156,7 @@ func layer(files []file, at time.Time) (v1.Layer, error) {
 func indexOf(all []variant) (v1.ImageIndex, error) {
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 	for _, v := range all {
-		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: v.image, Descriptor: v1.Descriptor{Platform: &v.platform}})
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: v.image, Platform: &v.platform})
 	}
 	for _, v := range all {
 		a, err := attestation(v)

@@ -304,7 +304,7 @@ func modulesOf(t *testing.T, p v1.Platform) map[string]bool {
 	output, err := c.Output()
 	require.NoError(t, err)
 	modules := map[string]bool{}
-	for _, path := range strings.Fields(string(output)) {
+	for path := range strings.FieldsSeq(string(output)) {
 		modules[path] = true
 	}
 	return modules

@@ -128,8 +128,7 @@ func attestation(v variant) (a mutate.IndexAddendum, err error) {
 		Layer:       static.NewLayer(content, mediaInToto),
 		Annotations: map[string]string{annotationPredicate: spdxPredicate},
 	})
-	return mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{
+	return mutate.IndexAddendum{Add: image,
 		Platform:    &nowhere,
-		Annotations: map[string]string{annotationType: "attestation-manifest", annotationDigest: of.String()},
-	}}, err
+		Annotations: map[string]string{annotationType: "attestation-manifest", annotationDigest: of.String()}}, err
 }

@@ -25,8 +25,8 @@ type targetList []string
 
 // Set implements pflag.Value.
 func (l *targetList) Set(text string) error {
-	if text == "" {
-		*l = nil
+	if text == "" && len(*l) > 0 { // as from an unset shell variable
+		return errors.New("the name is empty, although another target is given")
 	}
 	for name := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' }) {
 		name = strings.TrimSpace(name)

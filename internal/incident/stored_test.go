@@ -39,7 +39,9 @@ func TestStoredFinding(t *testing.T) {
 	l.Restore("incident/1", rowvalue.Encode(old))
 	require.Len(t, l.Of("g"), 1)
 	restored := l.Of("g")[0]
-	assert.Equal(t, []api.AnswerPart{{Role: "what", Text: "g is stalled"}, {Role: "why", Text: old.Peak.Answer.Why}}, restored.Peak.Parts)
+	assert.Equal(t, []api.AnswerPart{
+		{Role: "what", Text: "g is stalled"}, {Role: "why", Text: old.Peak.Answer.Why + " " + relativeTimes},
+	}, restored.Peak.Parts)
 
 	var again storedIncident
 	require.NoError(t, rowvalue.Decode(rowvalue.Encode(restored), &again))

@@ -26,7 +26,7 @@ func fillingMeter(t *testing.T, cluster string) *Meter {
 		Dir: "/data", Total: 1000, Available: 100, Inodes: 400, FreeInodes: 300, Filling: &readings.Filling{IsUrgent: true, FullAt: now + 90_000},
 	}}}
 	registry.Update(1, func(n *readings.Node) { n.Disks = disks })
-	registry.Learn([]readings.Report{{Witness: 2, Nodes: []readings.Node{{ID: 2, Disks: disks}}}}, now)
+	registry.Learn([]readings.Report{{Observer: 2, Nodes: []readings.Node{{ID: 2, Disks: disks}}}}, now)
 	m, _ := newMeter(t, func(o *Options) { o.ClusterName, o.View, o.Now = cluster, c.View, c.Now })
 	return m
 }

@@ -20,12 +20,12 @@ func BrokerList(m *image.MetadataImage) api.BrokerList {
 }
 
 // AddBrokerDetail sets each broker's detail, in a single scan of all partitions. now is in Unix milliseconds.
-func AddBrokerDetail(l api.BrokerList, m *image.MetadataImage, witnesses readings.Snapshot, now int64) {
+func AddBrokerDetail(l api.BrokerList, m *image.MetadataImage, observers readings.Snapshot, now int64) {
 	details := make(map[kafka.NodeID]*api.BrokerDetail, len(l.Brokers))
 	for i := range l.Brokers {
 		b := &l.Brokers[i]
 		b.Detail = &api.BrokerDetail{Hosts: api.OrEmpty(AdvertisedHosts(m, b.Broker)), Disks: []api.Disk{}}
-		setDisks(b.Detail, readings.DisksOf(witnesses[b.Broker], now))
+		setDisks(b.Detail, readings.DisksOf(observers[b.Broker], now))
 		details[b.Broker] = b.Detail
 	}
 	for t := range m.Topics().All() {

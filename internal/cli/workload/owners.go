@@ -75,14 +75,14 @@ func (f *finder) followTemplates(ctx context.Context, found []*object) []*object
 	found = distinct(found)
 	for i, o := range found[:min(len(found), maxAddresses)] {
 		if o.kind == deployment && o.isScaledToZero() {
-			found[i] = cmp.Or(f.borrowerOf(ctx, o), o)
+			found[i] = cmp.Or(f.workloadWithTemplateOf(ctx, o), o)
 		}
 	}
 	return distinct(found)
 }
 
-// borrowerOf returns the workload that uses a Deployment's template, or nil.
-func (f *finder) borrowerOf(ctx context.Context, d *object) *object {
+// workloadWithTemplateOf returns the workload that uses a Deployment's template, or nil.
+func (f *finder) workloadWithTemplateOf(ctx context.Context, d *object) *object {
 	namespace := d.Metadata.Namespace
 	rollouts, _ := f.objects(ctx, argoRollout, namespace, "", "") // the ReplicaSets show it too
 	for _, r := range rollouts {

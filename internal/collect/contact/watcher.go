@@ -121,9 +121,9 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 	byLastCheck := func(a, b *node) int { return a.compareWait(b) }
 	for _, n := range slices.SortedFunc(maps.Values(w.nodes), byLastCheck) {
 		n.takeAttempts(w.networkOf(n))
-		witnesses := others[n.id]
+		observers := others[n.id]
 		// A sidecar that has never read the metadata cannot check its broker.
-		hasOwnSidecar := len(witnesses) > 0 && witnesses[0].IsLocal() && (witnesses[0].Contact != nil || witnesses[0].SeesQuorum)
+		hasOwnSidecar := len(observers) > 0 && observers[0].IsLocal() && (observers[0].Contact != nil || observers[0].SeesQuorum)
 		isResponsible := w.Local == kafka.NoNode || n.id == w.Local || n.isController
 		n.isLeftToPeer = hasOwnSidecar && !isResponsible
 		isLockedOut := isBlind && !n.isController || n.isLockedOut(w.networkOf(n))
@@ -137,7 +137,7 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View, now time.Time) {
 		p.triesDetours = p.checksContact && isInDoubt && !n.isController && !n.isFenced
 		p.asksQuorum = p.checksContact && w.inFlight < maxChecks && w.quorum.mayAsk(n, now)
 		if isResponsible && !n.isFenced && !w.IsHurried() {
-			p.listeners = n.dueListeners(now, lastStall(witnesses))
+			p.listeners = n.dueListeners(now, lastStall(observers))
 		}
 		w.start(ctx, n, p)
 	}
@@ -152,9 +152,9 @@ func reachesNoGroup(v *pipeline.View) bool {
 	return isUnreachable(v.Assignment.Problem) || len(partitions) > 0 && !slices.ContainsFunc(partitions, isOtherwise)
 }
 
-func lastStall(witnesses []readings.Node) (at int64) {
-	for i := range witnesses {
-		at = max(at, witnesses[i].StalledAt)
+func lastStall(observers []readings.Node) (at int64) {
+	for i := range observers {
+		at = max(at, observers[i].StalledAt)
 	}
 	return at
 }

@@ -251,7 +251,7 @@ func TestSidecarLeavesABrokerToItsOwnSidecar(t *testing.T) {
 	simulate(t, 1, true, func(w *world) {
 		w.stop(2, readings.Refuses)
 		w.stop(3, readings.Refuses)
-		w.registry.Learn([]readings.Report{{Witness: 2, Nodes: []readings.Node{{ID: 2, SeesQuorum: true}}}}, time.Now().UnixMilli())
+		w.registry.Learn([]readings.Report{{Observer: 2, Nodes: []readings.Node{{ID: 2, SeesQuorum: true}}}}, time.Now().UnixMilli())
 		w.fence(2)
 		w.fence(3)
 		pass(15 * time.Second)

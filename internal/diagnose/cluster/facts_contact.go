@@ -8,15 +8,15 @@ import (
 	"github.com/kraftside/kraftside/kafka"
 )
 
-// This file combines what the witnesses say about whether brokers and controllers respond.
+// This file combines what the observers say about whether brokers and controllers respond.
 
-// contactWith returns whether a broker responds, or nil if no witness is checking that.
+// contactWith returns whether a broker responds, or nil if no observer is checking that.
 func (s *State) contactWith(id kafka.NodeID) *readings.Contact {
 	return bestContact(s.Readings[id], func(n *readings.Node) *readings.Contact { return n.Contact })
 }
 
-// bestContact prefers a response to any failure, because the failure may be the witness's own, and a proven failure to an unproven one.
-func bestContact(witnesses []readings.Node, of func(*readings.Node) *readings.Contact) (best *readings.Contact) {
+// bestContact prefers a response to any failure, because the failure may be the observer's own, and a proven failure to an unproven one.
+func bestContact(observers []readings.Node, of func(*readings.Node) *readings.Contact) (best *readings.Contact) {
 	weight := func(c *readings.Contact) int {
 		switch {
 		case c == nil:
@@ -30,9 +30,9 @@ func bestContact(witnesses []readings.Node, of func(*readings.Node) *readings.Co
 		}
 		return 1
 	}
-	for i := range witnesses {
-		c := of(&witnesses[i])
-		if witnesses[i].IsLocal() && c.Fails() && c.State.IsRemote() {
+	for i := range observers {
+		c := of(&observers[i])
+		if observers[i].IsLocal() && c.Fails() && c.State.IsRemote() {
 			return c // it is the most recent, and no network is in between
 		}
 		if weight(c) > weight(best) {
@@ -48,7 +48,7 @@ func isGone(c *readings.Contact) bool {
 	return c != nil && (c.State == readings.Refuses || c.State == readings.UnknownHost)
 }
 
-// sight is what the witnesses can tell about the cluster without its metadata.
+// sight is what the observers can tell about the cluster without its metadata.
 type sight struct {
 	// failing lists the brokers that no longer respond, and still those that do, but have stopped applying metadata.
 	failing, still []kafka.NodeID
@@ -62,7 +62,7 @@ type sight struct {
 	since int64
 	// goneVoters lists the voters whose listeners are known to have failed.
 	goneVoters []kafka.NodeID
-	// unreachedVoters lists those that used to respond, and whose failure may also be the witness's own.
+	// unreachedVoters lists those that used to respond, and whose failure may also be the observer's own.
 	unreachedVoters []kafka.NodeID
 	// unresolvedVoters lists the goneVoters that are only missing from DNS.
 	unresolvedVoters []kafka.NodeID
@@ -73,7 +73,7 @@ type sight struct {
 // minStill is longer than a controller failover, which takes controller.quorum.fetch.timeout.ms and an election.
 const minStill = 10 * second
 
-// sight returns what the witnesses can tell, which is computed once.
+// sight returns what the observers can tell, which is computed once.
 func (d *diagnosis) sight() *sight {
 	c := d.cluster
 	if c.sight != nil {
@@ -91,7 +91,7 @@ func (d *diagnosis) sight() *sight {
 	c.findFailedVoters(s)
 	lacksMajority := c.lacksMajorityWithout(s.goneVoters)
 	var lastFailure, firstStill int64
-	responding, undecided := 0, 0 // undecided counts the brokers that may be running behind a fault of the witness's network
+	responding, undecided := 0, 0 // undecided counts the brokers that may be running behind a fault of the observer's network
 	unproven := 0
 	for b := range d.Image.Cluster().Brokers() {
 		contact := c.contactWith(b.ID)
@@ -202,12 +202,12 @@ func (d *diagnosis) findRefusalByAll(s *sight) {
 	s.isAllDown, s.areRunning = len(failing) > 0, len(failing) > 0
 }
 
-// isQuorumSilent reports whether a request to the controllers has timed out, and no witness sees any sign of them.
+// isQuorumSilent reports whether a request to the controllers has timed out, and no observer sees any sign of them.
 func (s *State) isQuorumSilent() (isSilent bool) {
-	for _, witnesses := range s.Readings {
-		for i := range witnesses {
-			c := cmp.Or(witnesses[i].Contact, new(readings.Contact))
-			if witnesses[i].SeesQuorum || c.Advances || c.Quorum == readings.Responds {
+	for _, observers := range s.Readings {
+		for i := range observers {
+			c := cmp.Or(observers[i].Contact, new(readings.Contact))
+			if observers[i].SeesQuorum || c.Advances || c.Quorum == readings.Responds {
 				return false
 			}
 			isSilent = isSilent || c.Quorum == readings.Hangs

@@ -65,8 +65,8 @@ func (d *diagnosis) describeDiskRepair(disk *readings.Disk) string {
 
 // lastDisks returns the reading of the disks of a broker that is down. It may be from before the broker stopped.
 func (d *diagnosis) lastDisks() *readings.Disks {
-	witnesses := d.cluster.Readings[d.broker()]
-	return cmp.Or(readings.DisksOf(witnesses, d.Now), readings.DisksOf(witnesses, cmp.Or(d.cluster.Stops[d.broker()].Latest, d.Now)))
+	observers := d.cluster.Readings[d.broker()]
+	return cmp.Or(readings.DisksOf(observers, d.Now), readings.DisksOf(observers, cmp.Or(d.cluster.Stops[d.broker()].Latest, d.Now)))
 }
 
 // diskToHalt is the longest time between a reading of a disk's fault and the fencing of the broker that the fault has stopped.

@@ -106,7 +106,7 @@ func (d *diagnosis) checkBrokerFlapping() {
 // and groups back after each outage, although it may be too slow to serve them, and the metadata then shows nothing unavailable.
 const minStoppedGroups = 2
 
-// groupsStoppedBy lists each group once, although two witnesses name it while its coordinator moves.
+// groupsStoppedBy lists each group once, although two observers name it while its coordinator moves.
 func (s *State) groupsStoppedBy(id kafka.NodeID) (all []string) {
 	for _, n := range s.Readings[id] {
 		all = append(all, n.StoppedGroups...)

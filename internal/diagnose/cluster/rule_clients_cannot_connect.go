@@ -27,7 +27,7 @@ var _ = defineForBroker(rule{
 	},
 })
 
-// victimsOf merges what the witnesses say about the groups that a broker locks out. It returns nil if there are none.
+// victimsOf merges what the observers say about the groups that a broker locks out. It returns nil if there are none.
 func (s *State) victimsOf(id kafka.NodeID) (all *readings.Victims) {
 	for _, n := range s.Readings[id] {
 		switch v := n.Victims; {
@@ -89,8 +89,8 @@ func (d *diagnosis) isReporterInformed() bool {
 	v := d.View
 	for b := range v.Image.Cluster().Brokers() {
 		if !d.cluster.isDown(b.ID) {
-			witnesses := d.cluster.Readings[b.ID]
-			return v.Scope == pipeline.All || len(witnesses) > 0 && witnesses[0].IsLocal()
+			observers := d.cluster.Readings[b.ID]
+			return v.Scope == pipeline.All || len(observers) > 0 && observers[0].IsLocal()
 		}
 	}
 	return false

@@ -26,10 +26,10 @@ func DescribeFailure(state readings.State, isPlural bool) string {
 	return forms[0]
 }
 
-// ListenersOf returns the last checks of a broker's listeners, from the first witness that has any.
-func ListenersOf(witnesses []readings.Node) []readings.Listener {
-	if i := slices.IndexFunc(witnesses, func(n readings.Node) bool { return len(n.Listeners) > 0 }); i >= 0 {
-		return witnesses[i].Listeners
+// ListenersOf returns the last checks of a broker's listeners, from the first observer that has any.
+func ListenersOf(observers []readings.Node) []readings.Listener {
+	if i := slices.IndexFunc(observers, func(n readings.Node) bool { return len(n.Listeners) > 0 }); i >= 0 {
+		return observers[i].Listeners
 	}
 	return nil
 }
@@ -43,8 +43,8 @@ func NameOf(l *readings.Listener) string {
 const certificateMaxAge = 15 * minute
 
 // OverdueListener returns the listener whose certificate expires first among those whose renewal is overdue, or nil.
-func OverdueListener(witnesses []readings.Node, now int64) (first *readings.Listener) {
-	listeners := ListenersOf(witnesses)
+func OverdueListener(observers []readings.Node, now int64) (first *readings.Listener) {
+	listeners := ListenersOf(observers)
 	for i := range listeners {
 		l := &listeners[i]
 		isOverdue := l.Certificate.NotAfter != 0 && l.At >= l.Certificate.WarnsFrom() && now-l.At <= certificateMaxAge

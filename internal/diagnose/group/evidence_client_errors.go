@@ -32,7 +32,7 @@ func (e clientEvent) errorName() string {
 	return ""
 }
 
-// library returns the libraries that the members may use. The log is the better witness, but does not know the framework.
+// library returns the libraries that the members may use. The log is the better observer, but does not know the framework.
 func (q *inquiry) library() clients.Set {
 	found := q.Clients(q.Members...).Identify()
 	if logged := q.clientFacts().Library; logged != 0 {

@@ -60,15 +60,15 @@ func HadOutage(v *pipeline.View, now time.Time) bool {
 	})
 }
 
-// controllersRespond reports whether any witness has reached the controllers through a broker. For a sidecar, only the local broker
+// controllersRespond reports whether any observer has reached the controllers through a broker. For a sidecar, only the local broker
 // counts, because that broker's outage stops the metadata log that the sidecar reads from its disk.
 func controllersRespond(v *pipeline.View, now time.Time) bool {
 	hasReached := func(n readings.Node) bool {
 		c := n.Contact
 		return c != nil && c.State == readings.Responds && (c.Advances || c.Quorum == readings.Responds)
 	}
-	for id, witnesses := range v.Readings.Snapshot(now.UnixMilli()) {
-		if (v.NodeID == kafka.NoNode || id == v.NodeID) && slices.ContainsFunc(witnesses, hasReached) {
+	for id, observers := range v.Readings.Snapshot(now.UnixMilli()) {
+		if (v.NodeID == kafka.NoNode || id == v.NodeID) && slices.ContainsFunc(observers, hasReached) {
 			return true
 		}
 	}

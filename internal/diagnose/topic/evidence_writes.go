@@ -361,8 +361,8 @@ func (d *diagnosis) overrides(topic, setting string) bool {
 // shows why nothing arrives, and one that began long before did not stop the producers that worked.
 func (d *diagnosis) refusedWrites(topic string, since int64) *writeCause {
 	var last *readings.RefusedWrite
-	for _, witnesses := range d.Readings() {
-		all := readings.LogOf(witnesses).RefusedWrites
+	for _, observers := range d.Readings() {
+		all := readings.LogOf(observers).RefusedWrites
 		for i := range all {
 			r := &all[i]
 			isAtOnset := r.Topic == topic && r.Since >= since-TogetherWithin && r.At >= since

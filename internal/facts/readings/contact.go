@@ -14,20 +14,20 @@ const (
 	Closes      State = "closes"      // it accepted the connection, and closed it without a response
 )
 
-// IsFailure reports whether the state shows that a listener does not serve the witness.
+// IsFailure reports whether the state shows that a listener does not serve the observer.
 func (s State) IsFailure() bool { return s != "" && s != Responds && s != Accepts }
 
-// IsRemote reports whether the state comes from the other side, so that a fault of the witness's own network cannot produce it.
+// IsRemote reports whether the state comes from the other side, so that a fault of the observer's own network cannot produce it.
 func (s State) IsRemote() bool { return s != "" && s != Unreachable }
 
-// Contact is whether a node responds. A witness has one only while it keeps checking, which it does while something is wrong.
+// Contact is whether a node responds. An observer has one only while it keeps checking, which it does while something is wrong.
 type Contact struct {
 	State   State  `json:"state"`
 	Address string `json:"address,omitempty"`
 	// At is the time of the last check, and Since of the first that had this state, or any other failure if the state is one.
 	At    int64 `json:"at"`
 	Since int64 `json:"since"`
-	// HasWorked is set if the address has responded to the witness before. Otherwise, a firewall may explain any failure.
+	// HasWorked is set if the address has responded to the observer before. Otherwise, a firewall may explain any failure.
 	HasWorked bool `json:"hasWorked,omitempty"`
 	// HasRefused is set if the address has refused or closed a connection since it last responded. A process that listens there is a new one.
 	HasRefused bool `json:"hasRefused,omitempty"`
@@ -35,7 +35,7 @@ type Contact struct {
 	// in the last check. Each is empty if there is none. The bootstrap address may belong to any broker.
 	OtherListener string `json:"otherListener,omitempty"`
 	Bootstrap     string `json:"bootstrap,omitempty"`
-	// InLogSince is since when the witness's metadata log has been current, or 0. Only then do the controllers fence a dead broker.
+	// InLogSince is since when the observer's metadata log has been current, or 0. Only then do the controllers fence a dead broker.
 	InLogSince int64 `json:"inLogSince,omitempty"`
 
 	// Advances is set if the broker has applied metadata between the last two checks. Otherwise, StillSince is the first check that

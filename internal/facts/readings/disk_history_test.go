@@ -22,7 +22,7 @@ func TestDiskHistory(t *testing.T) {
 
 	// A peer keeps reporting the last reading of a broker that is down.
 	for now := int64(DiskStep); now < 4*DiskStep; now += DiskStep {
-		r.Learn([]Report{{Witness: 2, Nodes: []Node{{ID: 2, Disks: reading(DiskStep, half)}}}}, now)
+		r.Learn([]Report{{Observer: 2, Nodes: []Node{{ID: 2, Disks: reading(DiskStep, half)}}}}, now)
 	}
 	require.Equal(t, []DiskSample{{60, 0.5}}, r.DiskHistory(2))
 

@@ -17,8 +17,8 @@ type Disks struct {
 const maxDisksAge = 6 * 60_000
 
 // DisksOf returns the best reading of a broker's log directories that was still current at the given time, or nil.
-func DisksOf(witnesses []Node, at int64) *Disks {
-	return Best(witnesses, func(n *Node) *Disks {
+func DisksOf(observers []Node, at int64) *Disks {
+	return Best(observers, func(n *Node) *Disks {
 		if n.Disks == nil || at-n.Disks.At > maxDisksAge {
 			return nil
 		}

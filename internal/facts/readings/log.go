@@ -80,8 +80,8 @@ type Rejections struct {
 }
 
 // LogOf returns the reading of a broker's log, which is empty if there is none.
-func LogOf(witnesses []Node) Log {
-	if log := Best(witnesses, func(n *Node) *Log { return n.Log }); log != nil {
+func LogOf(observers []Node) Log {
+	if log := Best(observers, func(n *Node) *Log { return n.Log }); log != nil {
 		return *log
 	}
 	return Log{}

@@ -23,8 +23,8 @@ import (
 // that the fields refer to are shared, so a writer replaces them instead of modifying them.
 type Node struct {
 	ID kafka.NodeID `json:"id"`
-	// Witness is the broker whose sidecar has read this, or kafka.NoNode for a standalone process.
-	Witness kafka.NodeID `json:"-"`
+	// Observer is the broker whose sidecar has read this, or kafka.NoNode for a standalone process.
+	Observer kafka.NodeID `json:"-"`
 	// Log and OOMKills are read only by the broker's own sidecar. A standalone process has a Log for kafka.NoNode.
 	Log      *Log      `json:"log,omitempty"`
 	OOMKills *OOMKills `json:"oomKills,omitempty"`
@@ -40,29 +40,29 @@ type Node struct {
 	Listeners  []Listener `json:"listeners,omitempty"`
 	// SeesQuorum is set on a sidecar's own broker while that sidecar's metadata log is current, and has not just stopped.
 	SeesQuorum bool `json:"seesQuorum,omitempty"`
-	// StalledAt is when a group of the witness was last found stalled in all of the broker's partitions, or 0 if none is. Victims is
+	// StalledAt is when a group of the observer was last found stalled in all of the broker's partitions, or 0 if none is. Victims is
 	// set once a cause is known.
 	StalledAt int64    `json:"stalledAt,omitempty"`
 	Victims   *Victims `json:"victims,omitempty"`
-	// StoppedGroups names the first groups of the witness that have stopped, without a cause of their own, since the broker began to go
+	// StoppedGroups names the first groups of the observer that have stopped, without a cause of their own, since the broker began to go
 	// down repeatedly.
 	StoppedGroups []string `json:"stoppedGroups,omitempty"`
 }
 
-// IsLocal reports whether the witness runs beside the node.
-func (n *Node) IsLocal() bool { return n.ID == n.Witness }
+// IsLocal reports whether the observer runs beside the node.
+func (n *Node) IsLocal() bool { return n.ID == n.Observer }
 
-// IsEmpty reports whether the witness has read nothing about another sidecar's node.
+// IsEmpty reports whether the observer has read nothing about another sidecar's node.
 func (n *Node) IsEmpty() bool {
 	readings := *n
-	readings.ID, readings.Witness = 0, 0
+	readings.ID, readings.Observer = 0, 0
 	return !n.IsLocal() && reflect.ValueOf(readings).IsZero()
 }
 
 // Report is everything that one sidecar has read.
 type Report struct {
-	Witness kafka.NodeID `json:"witness"`
-	// Age is how many milliseconds ago the witness made the report. An age needs no synchronized clocks.
+	Observer kafka.NodeID `json:"observer"`
+	// Age is how many milliseconds ago the observer made the report. An age needs no synchronized clocks.
 	Age   int64  `json:"age"`
 	Nodes []Node `json:"nodes"`
 }
@@ -76,7 +76,7 @@ const overdueAfter = 17_000
 // Registry holds this process's own readings and the reports of its peers. It is safe for concurrent use. A nil Registry has no
 // readings.
 type Registry struct {
-	witness kafka.NodeID
+	observer kafka.NodeID
 
 	mu    sync.Mutex
 	own   map[kafka.NodeID]Node
@@ -91,10 +91,10 @@ type peerReport struct {
 	nodes []Node
 }
 
-// NewRegistry returns an empty Registry for the sidecar of a broker, or for a standalone process if witness is kafka.NoNode.
-func NewRegistry(witness kafka.NodeID) *Registry {
+// NewRegistry returns an empty Registry for the sidecar of a broker, or for a standalone process if observer is kafka.NoNode.
+func NewRegistry(observer kafka.NodeID) *Registry {
 	return &Registry{
-		witness: witness, own: make(map[kafka.NodeID]Node), peers: make(map[kafka.NodeID]peerReport),
+		observer: observer, own: make(map[kafka.NodeID]Node), peers: make(map[kafka.NodeID]peerReport),
 		diskHistory: make(map[kafka.NodeID][]DiskSample),
 	}
 }
@@ -105,7 +105,7 @@ func (r *Registry) Update(id kafka.NodeID, change func(*Node)) {
 	defer r.mu.Unlock()
 	n := r.own[id]
 	n.ID = id
-	n.Witness = r.witness
+	n.Observer = r.observer
 	change(&n)
 	r.own[id] = n
 	r.noteDisks(&n)
@@ -115,7 +115,7 @@ func (r *Registry) Update(id kafka.NodeID, change func(*Node)) {
 func (r *Registry) Retain(exists func(kafka.NodeID) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.own, func(id kafka.NodeID, _ Node) bool { return id != r.witness && !exists(id) })
+	maps.DeleteFunc(r.own, func(id kafka.NodeID, _ Node) bool { return id != r.observer && !exists(id) })
 	maps.DeleteFunc(r.peers, func(id kafka.NodeID, _ peerReport) bool { return !exists(id) })
 	maps.DeleteFunc(r.diskHistory, func(id kafka.NodeID, _ []DiskSample) bool { return !exists(id) })
 }
@@ -126,15 +126,15 @@ func (r *Registry) Learn(reports []Report, now int64) {
 	defer r.mu.Unlock()
 	for _, report := range reports {
 		at := now - max(report.Age, 0)
-		isOwn := report.Witness == r.witness
-		if isOwn || at <= r.peers[report.Witness].at {
+		isOwn := report.Observer == r.observer
+		if isOwn || at <= r.peers[report.Observer].at {
 			continue
 		}
 		for i := range report.Nodes {
-			report.Nodes[i].Witness = report.Witness
+			report.Nodes[i].Observer = report.Observer
 			r.noteDisks(&report.Nodes[i])
 		}
-		r.peers[report.Witness] = peerReport{at, report.Nodes}
+		r.peers[report.Observer] = peerReport{at, report.Nodes}
 	}
 }
 
@@ -146,16 +146,16 @@ func (r *Registry) Reports(now int64) []Report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	own := sorting.Collect(maps.Values(r.own), func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
-	all := []Report{{Witness: r.witness, Nodes: own}}
+	all := []Report{{Observer: r.observer, Nodes: own}}
 	for _, id := range slices.Sorted(maps.Keys(r.peers)) {
 		if p := r.peers[id]; now-p.at <= MaxAge {
-			all = append(all, Report{Witness: id, Age: now - p.at, Nodes: p.nodes})
+			all = append(all, Report{Observer: id, Age: now - p.at, Nodes: p.nodes})
 		}
 	}
 	return all
 }
 
-// HasStallSince reports whether any witness has found a group stalled on one broker since the given time.
+// HasStallSince reports whether any observer has found a group stalled on one broker since the given time.
 func (r *Registry) HasStallSince(since, now int64) bool {
 	isRecent := func(n Node) bool { return n.StalledAt > 0 && n.StalledAt >= since }
 	return slices.ContainsFunc(r.Reports(now), func(report Report) bool { return slices.ContainsFunc(report.Nodes, isRecent) })
@@ -164,7 +164,7 @@ func (r *Registry) HasStallSince(since, now int64) bool {
 // Snapshot holds the current readings of each node. The node's own sidecar comes first, and then this process.
 type Snapshot map[kafka.NodeID][]Node
 
-// Snapshot returns the current readings of all witnesses.
+// Snapshot returns the current readings of all observers.
 func (r *Registry) Snapshot(now int64) Snapshot {
 	all := make(Snapshot)
 	for _, report := range r.Reports(now) {
@@ -182,10 +182,10 @@ func (r *Registry) Snapshot(now int64) Snapshot {
 	return all
 }
 
-// Best returns one kind of reading from the first witness that has it, or nil.
-func Best[T any](witnesses []Node, reading func(*Node) *T) *T {
-	for i := range witnesses {
-		if found := reading(&witnesses[i]); found != nil {
+// Best returns one kind of reading from the first observer that has it, or nil.
+func Best[T any](observers []Node, reading func(*Node) *T) *T {
+	for i := range observers {
+		if found := reading(&observers[i]); found != nil {
 			return found
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 func witnessesOf(r *Registry, node kafka.NodeID, now int64) (all []kafka.NodeID) {
 	for _, n := range r.Snapshot(now)[node] {
-		all = append(all, n.Witness)
+		all = append(all, n.Observer)
 	}
 	return all
 }
@@ -18,14 +18,14 @@ func witnessesOf(r *Registry, node kafka.NodeID, now int64) (all []kafka.NodeID)
 func TestLocalWitnessComesFirst(t *testing.T) {
 	r := NewRegistry(2)
 	r.Update(3, func(*Node) {})
-	r.Learn([]Report{{Witness: 1, Nodes: []Node{{ID: 3}}}, {Witness: 3, Nodes: []Node{{ID: 3}}}}, 1000)
+	r.Learn([]Report{{Observer: 1, Nodes: []Node{{ID: 3}}}, {Observer: 3, Nodes: []Node{{ID: 3}}}}, 1000)
 	assert.Equal(t, []kafka.NodeID{3, 2, 1}, witnessesOf(r, 3, 1000))
 }
 
 func TestRelayedReportsExpire(t *testing.T) {
 	const start = 1_000_000
 	first, second := NewRegistry(1), NewRegistry(2)
-	first.Learn([]Report{{Witness: 3, Nodes: []Node{{ID: 3}}}}, start)
+	first.Learn([]Report{{Observer: 3, Nodes: []Node{{ID: 3}}}}, start)
 	// Two sidecars that keep relaying a report to each other must not renew it.
 	for now := int64(start); now <= start+MaxAge; now += 5000 {
 		second.Learn(first.Reports(now), now)
@@ -38,8 +38,8 @@ func TestRelayedReportsExpire(t *testing.T) {
 
 func TestOlderReportIsIgnored(t *testing.T) {
 	r := NewRegistry(1)
-	r.Learn([]Report{{Witness: 3, Nodes: []Node{{ID: 3}}}}, 10_000)
-	r.Learn([]Report{{Witness: 3, Age: 5000}, {Witness: 1, Nodes: []Node{{ID: 3}}}}, 11_000)
+	r.Learn([]Report{{Observer: 3, Nodes: []Node{{ID: 3}}}}, 10_000)
+	r.Learn([]Report{{Observer: 3, Age: 5000}, {Observer: 1, Nodes: []Node{{ID: 3}}}}, 11_000)
 	assert.Equal(t, []kafka.NodeID{3}, witnessesOf(r, 3, 11_000))
 }
 
@@ -49,7 +49,7 @@ func TestOnlyARecentStallCounts(t *testing.T) {
 	r.Update(1, func(*Node) {})
 	assert.False(t, r.HasStallSince(0, now))
 
-	r.Learn([]Report{{Witness: 2, Nodes: []Node{{ID: 3, StalledAt: stalledAt}}}}, now)
+	r.Learn([]Report{{Observer: 2, Nodes: []Node{{ID: 3, StalledAt: stalledAt}}}}, now)
 	assert.True(t, r.HasStallSince(stalledAt, now))
 	assert.False(t, r.HasStallSince(stalledAt+1, now))
 }

@@ -84,15 +84,15 @@ func TestReadingsWithoutRelays(t *testing.T) {
 			return &v
 		}
 	})
-	witnesses := func() (all []kafka.NodeID) {
+	observers := func() (all []kafka.NodeID) {
 		for _, report := range s.sidecars[4].server.PeerReadings(t.Context()) {
-			all = append(all, report.Witness)
+			all = append(all, report.Observer)
 		}
 		return all
 	}
-	require.Equal(t, []kafka.NodeID{3}, witnesses())
+	require.Equal(t, []kafka.NodeID{3}, observers())
 	for id := range kafka.NodeID(3) {
 		s.sidecars[id+1].runRelease060()
 	}
-	require.Equal(t, []kafka.NodeID{5}, witnesses())
+	require.Equal(t, []kafka.NodeID{5}, observers())
 }

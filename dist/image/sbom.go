@@ -128,7 +128,9 @@ func attestation(v variant) (a mutate.IndexAddendum, err error) {
 		Layer:       static.NewLayer(content, mediaInToto),
 		Annotations: map[string]string{annotationPredicate: spdxPredicate},
 	})
-	return mutate.IndexAddendum{Add: image,
+	return mutate.IndexAddendum{
+		Add:         image,
 		Platform:    &nowhere,
-		Annotations: map[string]string{annotationType: "attestation-manifest", annotationDigest: of.String()}}, err
+		Annotations: map[string]string{annotationType: "attestation-manifest", annotationDigest: of.String()},
+	}, err
 }

@@ -276,7 +276,7 @@ func TestUnlistedTopic(t *testing.T) {
 			require.Equal(w.t, wording.LagTopicHidden("orders"), tracker.Group("g").Problem, name)
 			require.Empty(w.t, report.Findings, name)
 			unchecked := "whether the subscribed topics exist (" + wording.TopicsMayBeHidden([]string{"orders"}) + ")"
-			require.Contains(w.t, report.Unchecked, unchecked, name)
+			require.Contains(w.t, fmt.Sprint(report.Unchecked), unchecked, name)
 		}, c.options...)
 	}
 }

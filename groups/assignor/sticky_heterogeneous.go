@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
 // errNoConvergence is returned for inputs on which Kafka's balancing loop would never terminate.
@@ -74,7 +76,7 @@ func newStickyBalancer(t *table) *stickyBalancer {
 // order returns all partitions, starting with the topics that have the fewest subscribers.
 func (s *stickyBalancer) order() []int32 {
 	order := upTo(len(s.owner))
-	slices.SortStableFunc(order, func(x, y int32) int {
+	sorting.StableFunc(order, func(x, y int32) int {
 		return cmp.Compare(len(s.subscribers[s.topicOf[x]]), len(s.subscribers[s.topicOf[y]]))
 	})
 	return order

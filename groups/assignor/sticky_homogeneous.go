@@ -3,6 +3,8 @@ package assignor
 import (
 	"cmp"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
 // stickyHomogeneous computes the sticky assignment for members with identical subscriptions
@@ -45,7 +47,7 @@ func (d *dealer) cut() {
 		if d.held[m] == len(list) {
 			continue
 		}
-		slices.SortStableFunc(list, func(x, y int32) int { return cmp.Compare(d.partition(x), d.partition(y)) })
+		sorting.StableFunc(list, func(x, y int32) int { return cmp.Compare(d.partition(x), d.partition(y)) })
 		for _, at := range list[d.held[m]:] {
 			d.owner[at] = noMember
 		}

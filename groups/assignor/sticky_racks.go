@@ -3,6 +3,8 @@ package assignor
 import (
 	"cmp"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
 // dealByRack assigns free partitions to members in a matching rack, starting with the partitions that match the fewest
@@ -16,7 +18,7 @@ func (d *dealer) dealByRack(free []int32) []int32 {
 			}
 		}
 	}
-	slices.SortStableFunc(free, func(x, y int32) int { return cmp.Compare(near[x], near[y]) })
+	sorting.StableFunc(free, func(x, y int32) int { return cmp.Compare(near[x], near[y]) })
 	next := 0 // index into d.below
 	return slices.DeleteFunc(free, func(at int32) bool {
 		m := d.matchBelow(at, &next)

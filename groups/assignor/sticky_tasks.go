@@ -3,6 +3,8 @@ package assignor
 import (
 	"cmp"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
 // stickyTasks assigns each task to its previous owner if possible, then to a member that had a standby replica of it,
@@ -205,7 +207,7 @@ func (w *workload) assignTo(tasks []int32, member func(task int32) int32) []int3
 
 // byNumber sorts tasks by partition number, and then by subtopology.
 func (w *workload) byNumber(tasks []int32) []int32 {
-	slices.SortStableFunc(tasks, func(x, y int32) int { return cmp.Compare(w.partition(x), w.partition(y)) })
+	sorting.StableFunc(tasks, func(x, y int32) int { return cmp.Compare(w.partition(x), w.partition(y)) })
 	return tasks
 }
 

@@ -1,8 +1,8 @@
 package api
 
 import (
-	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -88,11 +88,11 @@ type Volume struct {
 
 // Broker returns the entry of a broker, which it adds if necessary. The next call may move the entry.
 func (c *Copying) Broker(id kafka.NodeID) *CopyingBroker {
-	at := slices.IndexFunc(c.Brokers, func(b CopyingBroker) bool { return b.Broker == id })
-	if at < 0 {
-		c.Brokers = append(c.Brokers, CopyingBroker{Broker: id})
-		slices.SortFunc(c.Brokers, func(a, b CopyingBroker) int { return cmp.Compare(a.Broker, b.Broker) })
-		return c.Broker(id)
+	if at := slices.IndexFunc(c.Brokers, func(b CopyingBroker) bool { return b.Broker == id }); at >= 0 {
+		return &c.Brokers[at]
 	}
-	return &c.Brokers[at]
+	c.Brokers = append(c.Brokers, CopyingBroker{Broker: id})
+	// slices.SortFunc would add a copy of the algorithm to the sidecar's binary.
+	sort.Slice(c.Brokers, func(i, j int) bool { return c.Brokers[i].Broker < c.Brokers[j].Broker })
+	return c.Broker(id)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 )
 
@@ -142,7 +143,8 @@ func (l *Leader) want(ctx context.Context, partitions []lag.Partition) *reading 
 		return l.reading
 	}
 	maps.DeleteFunc(l.wanted, func(_ lag.Partition, at time.Time) bool { return now.Sub(at) > wantedFor+l.fresh })
-	wanted := slices.SortedFunc(maps.Keys(l.wanted), lag.Partition.Compare)
+	wanted := slices.Collect(maps.Keys(l.wanted))
+	sorting.Func(wanted, lag.Partition.Compare)
 	withStarts := now.Sub(l.startsAt) >= startsEvery
 	if withStarts {
 		l.startsAt = now

@@ -211,8 +211,7 @@ func (s *Server) newRoutes() *http.ServeMux {
 func (s *Server) handlers() map[string]http.Handler {
 	all, limits := ui.Routes(), newLimiter()
 	open := func(path string, h handler) { all[path] = h }
-	protect := func(h handler) handler { return s.guard.protect(sameVersionOnly(h)) }
-	inV1 := func(h handler) handler { return protect(limits.limit(s.withIdentity(s.withView(h)))) }
+	inV1 := func(h handler) handler { return s.inV1(limits, h) }
 	v1 := func(path string, h handler) { all[path] = inV1(h) }
 
 	open("/healthz", s.healthz)
@@ -242,19 +241,29 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/subscriptions", s.subscriptions)
 	v1("/v1/verify", s.verify)
 	v1("/v1/openapi.json", openAPI)
-	all["/v1/events"] = protect(s.withIdentity(s.events)) // long-lived, so exempt from the limiter
+	all["/v1/events"] = s.protect(s.withIdentity(s.events)) // long-lived, so exempt from the limiter
 	all["/v1/whatif"] = poster(inV1(s.whatif))
 	v1("/v1/alert-claims", s.alertClaims)
 	v1("/v1/alert-records", s.alertRecords)
 	v1("/v1/readings", s.readings)
-	all["/v1/backfill"] = poster(protect(limits.limit(s.withIdentity(s.backfill))))
+	all["/v1/backfill"] = poster(s.protect(limits.limit(s.withIdentity(s.backfill))))
 	// These routes have their own limiters, because all peers poll them constantly and their requests block while the broker
 	// hangs.
-	all["/v1/ends"] = poster(protect(newLimiter().limit(s.withIdentity(s.ends))))
-	all["/v1/traffic"] = poster(protect(newLimiter().limit(s.withIdentity(s.traffic))))
+	all["/v1/ends"] = poster(s.protect(newLimiter().limit(s.withIdentity(s.ends))))
+	all["/v1/traffic"] = poster(s.protect(newLimiter().limit(s.withIdentity(s.traffic))))
 	// This one too, because the requests that cause it may occupy all slots for peers.
-	all["/v1/broker-log"] = poster(protect(newLimiter().limit(s.withIdentity(s.brokerLog))))
+	all["/v1/broker-log"] = poster(s.protect(newLimiter().limit(s.withIdentity(s.brokerLog))))
 	return all
+}
+
+// protect checks the caller's access and protocol version before h runs.
+func (s *Server) protect(h handler) handler { return s.guard.protect(sameVersionOnly(h)) }
+
+// inV1 adds what all routes of the JSON API share. Inlining it into each route would add 20 kB to the sidecar's binary.
+//
+//go:noinline
+func (s *Server) inV1(limits limiter, h handler) handler {
+	return s.protect(limits.limit(s.withIdentity(s.withView(h))))
 }
 
 // These constants limit HTTP client connections. The header limit is large because a group ID can be 32 KiB long, or

@@ -1,6 +1,7 @@
 package supervision
 
 import (
+	"bytes"
 	"debug/elf"
 	"fmt"
 	"os"
@@ -83,5 +84,14 @@ func TestKraftsideRunIsSmall(t *testing.T) {
 	require.True(t, hasUnusedMethod, "the method no longer exists; choose another unused one")
 	hasUnusedMethod, size := inspect(binary(t) + "-run")
 	require.False(t, hasUnusedMethod, "the linker keeps unused methods; build with -ldflags=-dumpdep, and search for <ReflectMethod>")
-	require.Less(t, size, uint64(43<<20), "kraftside-run has grown; check its new dependencies")
+	require.Less(t, size-checkoutPathBytes(t, binary(t)+"-run"), uint64(43<<20-16<<10), "kraftside-run has grown; check its new dependencies")
+}
+
+// checkoutPathBytes returns how much of a binary is the repository's location, which precedes the name of every source file.
+func checkoutPathBytes(t *testing.T, path string) uint64 {
+	root, err := filepath.Abs("../../..")
+	require.NoError(t, err)
+	content, err := os.ReadFile(path)
+	require.NoError(t, err)
+	return uint64(bytes.Count(content, []byte(root+"/")) * len(root))
 }

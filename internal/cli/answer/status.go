@@ -41,7 +41,6 @@ type Status struct {
 // NewStatus wraps s for printing. files is true if s was read from log files instead of from sidecars.
 func NewStatus(s *api.Status, files bool) *Status {
 	a := &Status{Status: s}
-	s.Findings = s.Findings
 	if s.Missing == nil {
 		s.Missing = []api.Missing{}
 	}

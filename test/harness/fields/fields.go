@@ -107,7 +107,6 @@ func Unnamed(t reflect.Type, key string) (paths []string) {
 		seen[t] = true
 		list := t.NumField() > 0 && t.Field(0).Name == "_"
 		for field := range t.Fields() {
-			field := field
 			name, _, _ := strings.Cut(field.Tag.Get(key), ",")
 			if !field.IsExported() || name == "-" {
 				continue

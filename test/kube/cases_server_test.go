@@ -17,7 +17,7 @@ func TestServerAcceptsCIValues(t *testing.T) {
 	p := server(t)
 	r := newRenderer(t)
 	namespaces := p.client.CoreV1().Namespaces()
-	_, err := namespaces.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.namespace}}, metav1.CreateOptions{})
+	_, err := namespaces.Create(t.Context(), &corev1.Namespace{Name: r.namespace}, metav1.CreateOptions{})
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		require.NoError(t, namespaces.Delete(context.Background(), r.namespace, metav1.DeleteOptions{}))

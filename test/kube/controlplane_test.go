@@ -159,7 +159,7 @@ func (p *controlPlane) startControllers(ports []int) error {
 
 // connect creates the clients and waits until the API server is ready.
 func (p *controlPlane) connect() error {
-	config := &rest.Config{Host: p.url, BearerToken: adminToken, QPS: 1000, Burst: 1000, TLSClientConfig: rest.TLSClientConfig{Insecure: true}} // self-signed certificate
+	config := &rest.Config{Host: p.url, BearerToken: adminToken, QPS: 1000, Burst: 1000, Insecure: true} // self-signed certificate
 	var err error
 	if p.client, err = kubernetes.NewForConfig(config); err != nil {
 		return err

@@ -26,11 +26,11 @@ func (p *controlPlane) helm(t *testing.T, program, namespace string, args ...str
 // brokers returns a StatefulSet of brokers that matches the custom flavor.
 func brokers(namespace string, replicas int32) *appsv1.StatefulSet {
 	labels := map[string]string{"app": "kafka"}
-	return &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: "kafka", Namespace: namespace}, Spec: appsv1.StatefulSetSpec{
+	return &appsv1.StatefulSet{Name: "kafka", Namespace: namespace, Spec: appsv1.StatefulSetSpec{
 		Replicas: &replicas, ServiceName: "kafka", Selector: &metav1.LabelSelector{MatchLabels: labels}, PodManagementPolicy: appsv1.ParallelPodManagement,
 		Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{Name: "broker", Image: "apache/kafka", VolumeMounts: []corev1.VolumeMount{{Name: "logs", MountPath: "/data"}}}},
-			Volumes:    []corev1.Volume{{Name: "logs", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}},
+			Volumes:    []corev1.Volume{{Name: "logs", EmptyDir: &corev1.EmptyDirVolumeSource{}}},
 		}},
 	}}
 }

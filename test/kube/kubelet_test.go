@@ -158,7 +158,7 @@ func tend(ctx context.Context, client kubernetes.Interface, p *corev1.Pod) error
 }
 
 func registerNode(ctx context.Context, client kubernetes.Interface, name, zone string) error {
-	node, err := client.CoreV1().Nodes().Create(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelTopologyZone: zone}}}, metav1.CreateOptions{})
+	node, err := client.CoreV1().Nodes().Create(ctx, &corev1.Node{Name: name, Labels: map[string]string{corev1.LabelTopologyZone: zone}}, metav1.CreateOptions{})
 	if err != nil {
 		return fmt.Errorf("create a node: %w", err)
 	}

@@ -21,7 +21,7 @@ import (
 func (p *controlPlane) namespace(t *testing.T, labels map[string]string) string {
 	t.Helper()
 	name := strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name()))
-	_, err := p.client.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}, metav1.CreateOptions{})
+	_, err := p.client.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{Name: name, Labels: labels}, metav1.CreateOptions{})
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		require.NoError(t, p.client.CoreV1().Namespaces().Delete(context.Background(), name, metav1.DeleteOptions{}))

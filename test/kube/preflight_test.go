@@ -4,6 +4,7 @@ package kube
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -128,8 +129,8 @@ func TestPreflightFinds(t *testing.T) {
 		},
 		"limit_range": {then: func(t *testing.T, ns string) {
 			_, err := p.client.CoreV1().LimitRanges(ns).Create(t.Context(), &corev1.LimitRange{
-				ObjectMeta: metav1.ObjectMeta{Name: "least"},
-				Spec:       corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{Type: corev1.LimitTypeContainer, Min: corev1.ResourceList{"memory": amount("1Gi")}}}},
+				Name: "least",
+				Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{Type: corev1.LimitTypeContainer, Min: corev1.ResourceList{"memory": amount("1Gi")}}}},
 			}, strict(false))
 			require.NoError(t, err)
 		}},
@@ -162,8 +163,8 @@ func TestPreflightFinds(t *testing.T) {
 func (p *controlPlane) quota(t *testing.T, namespace, limit string) {
 	quotas := p.client.CoreV1().ResourceQuotas(namespace)
 	_, err := quotas.Create(t.Context(), &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Name: "memory"},
-		Spec:       corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{"requests.memory": amount(limit)}},
+		Name: "memory",
+		Spec: corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{"requests.memory": amount(limit)}},
 	}, strict(false))
 	require.NoError(t, err)
 	require.Eventually(t, func() bool {
@@ -177,9 +178,7 @@ func (p *controlPlane) quota(t *testing.T, namespace, limit string) {
 func (p *controlPlane) restrict(t *testing.T, namespace string) {
 	ns, err := p.client.CoreV1().Namespaces().Get(t.Context(), namespace, metav1.GetOptions{})
 	require.NoError(t, err)
-	for key, value := range restricted {
-		ns.Labels[key] = value
-	}
+	maps.Copy(ns.Labels, restricted)
 	_, err = p.client.CoreV1().Namespaces().Update(t.Context(), ns, metav1.UpdateOptions{})
 	require.NoError(t, err)
 }

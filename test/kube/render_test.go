@@ -65,7 +65,7 @@ func objectsOf(t *testing.T, files map[string]string) (objects []object) {
 // parse returns the objects in a multi-document YAML file.
 func parse(t *testing.T, file string) (objects []object) {
 	t.Helper()
-	for _, document := range strings.Split(file, "\n---\n") {
+	for document := range strings.SplitSeq(file, "\n---\n") {
 		var o object
 		require.NoError(t, yaml.UnmarshalStrict([]byte(document), &o), document)
 		if o != nil {

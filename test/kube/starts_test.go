@@ -52,7 +52,7 @@ func TestStarts(t *testing.T) {
 			values := map[string]any{"injection": map[string]any{"enabled": true}}
 			p.install(t, ns, valuesWith(t, "strimzi", merged(values, c.values)))
 			usual := runnable(t, "strimzi", ns)
-			usual.Spec.Volumes = append(usual.Spec.Volumes, corev1.Volume{Name: "kraftside", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+			usual.Spec.Volumes = append(usual.Spec.Volumes, corev1.Volume{Name: "kraftside", EmptyDir: &corev1.EmptyDirVolumeSource{}})
 			p.admit(t, usual)
 			pod := runnable(t, "strimzi", ns)
 			if c.pod != nil {
@@ -71,7 +71,7 @@ func TestStarts(t *testing.T) {
 func (p *controlPlane) agent(t *testing.T, namespace string) {
 	t.Helper()
 	_, err := p.client.CoreV1().Pods(namespace).Create(t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "agent"},
+		Name: "agent",
 		Spec: corev1.PodSpec{NodeName: nodeName, HostNetwork: true, Containers: []corev1.Container{
 			{Name: "agent", Image: "apache/kafka", Ports: []corev1.ContainerPort{{ContainerPort: 9464}}},
 		}},
@@ -86,7 +86,7 @@ func (p *controlPlane) disks(t *testing.T) {
 	t.Helper()
 	for class, mode := range map[string]storagev1.VolumeBindingMode{"late": storagev1.VolumeBindingWaitForFirstConsumer, "at-once": storagev1.VolumeBindingImmediate} {
 		_, err := p.client.StorageV1().StorageClasses().Create(t.Context(), &storagev1.StorageClass{
-			ObjectMeta: metav1.ObjectMeta{Name: class}, Provisioner: "kubernetes.io/no-provisioner", VolumeBindingMode: &mode,
+			Name: class, Provisioner: "kubernetes.io/no-provisioner", VolumeBindingMode: &mode,
 		}, strict(false))
 		require.NoError(t, err)
 		t.Cleanup(func() {
@@ -104,7 +104,7 @@ func (p *controlPlane) disk(t *testing.T, name, class, zone, size string) {
 	t.Helper()
 	volumes := p.client.CoreV1().PersistentVolumes()
 	_, err := volumes.Create(t.Context(), &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Name: name,
 		Spec: corev1.PersistentVolumeSpec{
 			Capacity: corev1.ResourceList{corev1.ResourceStorage: amount(size)}, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			StorageClassName: class, PersistentVolumeSource: corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/" + name}},
@@ -122,7 +122,7 @@ func (p *controlPlane) stateful(t *testing.T, namespace, volume string) *corev1.
 	t.Helper()
 	class := "late"
 	_, err := p.client.CoreV1().PersistentVolumeClaims(namespace).Create(t.Context(), &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Name: "data"},
+		Name: "data",
 		Spec: corev1.PersistentVolumeClaimSpec{
 			StorageClassName: &class, VolumeName: volume, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: amount("10Gi")}},

@@ -2,6 +2,7 @@ package kube
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -134,9 +135,7 @@ func nested(path string, v any) map[string]any {
 // merged returns the deep merge of a and b, with b taking precedence.
 func merged(a, b map[string]any) map[string]any {
 	out := map[string]any{}
-	for key, v := range a {
-		out[key] = v
-	}
+	maps.Copy(out, a)
 	for key, v := range b {
 		left, isMap := out[key].(map[string]any)
 		right, alsoMap := v.(map[string]any)

@@ -53,7 +53,6 @@ func (codes errorCodes) cover(v reflect.Value) bool {
 		return true
 	}
 	for _, list := range v.Fields() {
-		list := list
 		if list.Kind() == reflect.Slice && list.Len() > 0 && codes.coverAll(list) {
 			return true
 		}

@@ -145,9 +145,6 @@ func otherImage(t testing.TB) *image.MetadataImage {
 	return d.Apply(image.Provenance{Offset: 3})
 }
 
-//go:fix inline
-func ptr[T any](v T) *T { return new(v) }
-
 func TestImageToRecordsToImage(t *testing.T) {
 	want := loadSegment(t).Image()
 	d := delta.New(image.Empty())

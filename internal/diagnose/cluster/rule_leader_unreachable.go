@@ -8,7 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/text/wording"
 )
 
-var leaderUnreachable = defineForBroker(rule{
+var _ = defineForBroker(rule{
 	Kind: "leaderUnreachable", Place: rootcause.InCluster, Rank: 70, Problem: replication,
 	Needs: engine.Health | engine.Metadata, Alert: replicationAlert, Was: "had followers out of sync{for}",
 	Check: (*diagnosis).checkLeaderUnreachable,

@@ -23,7 +23,7 @@ const replication engine.Problem = "replication"
 // replicationAlert waits for the replicas to catch up, as they do after any restart.
 var replicationAlert = engine.Alerting{IsAlwaysSent: true, After: catchUpTime}
 
-var replicaLagging = defineForBroker(rule{
+var _ = defineForBroker(rule{
 	Kind: "replicaLagging", Place: rootcause.InCluster, Rank: 70, Problem: replication,
 	Symptom: rootcause.OutOfSync, NamesCause: true,
 	Needs: engine.Health | engine.Metadata, Alert: replicationAlert, Was: "was out of sync{for}",

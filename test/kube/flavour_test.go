@@ -22,7 +22,7 @@ func TestFlavours(t *testing.T) {
 		User            *int64
 		Labels          map[string]string
 	}
-	require.NoError(t, json.Unmarshal([]byte(read(t, "cmd", "internal", "kubernetes", "testdata", "flavours.json")), &known))
+	require.NoError(t, json.Unmarshal([]byte(read(t, "cli", "kubernetes", "testdata", "flavours.json")), &known))
 	var names []string
 	for _, f := range known {
 		names = append(names, f.Name)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/stretchr/testify/require"
@@ -105,7 +106,7 @@ func (p *metricsPage) result(t *testing.T, query string, node parser.Node) set {
 	if c, ok := node.(*parser.Call); ok && c.Func.Name == "absent" { // keeps only the labels of equality matchers
 		all = set{}
 		for _, m := range c.Args[0].(*parser.VectorSelector).LabelMatchers {
-			if m.Type == labels.MatchEqual && m.Name != labels.MetricName {
+			if m.Type == labels.MatchEqual && m.Name != model.MetricNameLabel {
 				all[m.Name] = true
 			}
 		}
@@ -144,7 +145,7 @@ func (p *metricsPage) selected(t *testing.T, query string, n *parser.VectorSelec
 	}
 	require.True(t, ok, "%s: %s is not in docs/metrics.md", query, n.Name)
 	for _, m := range n.LabelMatchers {
-		if m.Name == labels.MetricName {
+		if m.Name == model.MetricNameLabel {
 			continue
 		}
 		require.Contains(t, known, m.Name, query)

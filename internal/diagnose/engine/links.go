@@ -43,7 +43,7 @@ func LinkCauses(all []*Finding) {
 // Root returns the finding about a broker or the cluster that is listed and sent in place of f, which may be f itself.
 func (f *Finding) Root() *Finding { return cmp.Or(f.Cause, f) }
 
-// ID identifies the finding among those of all subjects.
+// ID identifies the finding among the findings of all subjects.
 func (f *Finding) ID() subject.Finding {
 	return subject.Finding{Subject: f.Subject, Kind: string(f.Kind)}
 }

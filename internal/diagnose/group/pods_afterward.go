@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// This file adds the pods to a diagnosis that was made without them, as that of a past incident was. The earlier verdicts
+// This file adds the pods to a diagnosis that was made without them, such as the diagnosis of a past incident. The earlier verdicts
 // take the place of the facts behind them. The pods' hypotheses, the order, the place and the harm check are those of any inquiry.
 
 // Conclusion is the outcome of a finding's inquiry.

@@ -36,7 +36,7 @@ const program = "github.com/jaegertracing/jaeger/cmd/jaeger"
 func moduleDir() (string, error) {
 	dir, err := os.Getwd()
 	for err == nil {
-		build := filepath.Join(dir, "test", "jaeger", "build")
+		build := filepath.Join(dir, "test", "live", "jaeger", "build")
 		if _, missing := os.Stat(filepath.Join(build, "go.mod")); missing == nil {
 			return build, nil
 		}

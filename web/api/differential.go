@@ -17,7 +17,7 @@ type Differential struct {
 	// value is opaque.
 	SharedID string `json:"sharedId,omitempty"`
 	// Candidates lists the supported causes, then the undecided ones, then those that are ruled out. Within a
-	// verdict, the most probable cause is first. It is present only in the response for a single group.
+	// verdict, the most probable cause is first. A list of groups includes it only on request.
 	Candidates []Candidate `json:"candidates,omitempty"`
 }
 

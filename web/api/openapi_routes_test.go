@@ -149,7 +149,9 @@ func routes(s *schemas) []route {
 			summary: "List groups",
 			description: "While a coordinator moves, two instances may report the same group. The response uses the " +
 				"one that has read more of the metadata log.",
-			parameters: paged(filterParameters...), failures: invalid,
+			parameters: append(paged(filterParameters...),
+				queryParameter("candidates", openapi3.NewBoolSchema().WithDefault(false), "Include the `candidates` of each finding.")),
+			failures: invalid,
 		},
 		{
 			pattern: "GET /v1/summaries", id: "listSummaries", tag: "Groups", response: api.Groups[api.Summary]{},

@@ -27,6 +27,7 @@ func Attention(v *pipeline.View, checker *diagnose.Checker) *api.Attention {
 			if one.ExplainedBy != nil {
 				explained++
 			}
+			omitDetails(&one.Finding)
 			omitCandidates(&one.Finding)
 			if l := checker.Lag(g); l != nil {
 				one.LagMessages = max(l.Messages, 0)

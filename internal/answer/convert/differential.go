@@ -24,9 +24,11 @@ func newDifferential(r *rootcause.Result) *api.Differential {
 	return d
 }
 
-// omitCandidates shortens a finding for a list of groups.
+// omitDetails removes what only the answer about a single subject shows.
+func omitDetails(f *api.Finding) { f.Parts, f.Comparison = nil, nil }
+
+// omitCandidates removes the verdicts on the possible causes, which are most of a finding's size.
 func omitCandidates(f *api.Finding) {
-	f.Parts, f.Comparison = nil, nil
 	if f.Differential != nil {
 		f.Differential.Candidates = nil
 	}

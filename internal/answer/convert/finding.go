@@ -33,14 +33,18 @@ func Diagnosis(r diagnose.Report) *api.Diagnosis {
 	return d
 }
 
-// BriefDiagnosis is like Diagnosis, but omits the candidate causes, for a list of groups.
-func BriefDiagnosis(r diagnose.Report) *api.Diagnosis {
+// BriefDiagnosis is like Diagnosis, but shortens the findings for a list of groups.
+func BriefDiagnosis(r diagnose.Report, keepsCandidates bool) *api.Diagnosis {
 	d := Diagnosis(r)
 	for i := range d.Findings {
-		omitCandidates(&d.Findings[i])
+		omitDetails(&d.Findings[i])
+		if !keepsCandidates {
+			omitCandidates(&d.Findings[i])
+		}
 		d.Findings[i].Exception = ""
 	}
 	for i := range d.Related {
+		omitDetails(&d.Related[i].Finding)
 		omitCandidates(&d.Related[i].Finding)
 		d.Related[i].AffectedGroups = nil
 	}

@@ -158,7 +158,7 @@ func (s *Server) selectGroups(r *http.Request, q url.Values, filter *groupfilter
 		if !isSelected || selector.NeedsProblem() && !checker(v).HasProblem(g) {
 			return nil, api.ReadAt{}
 		}
-		d := convert.BriefDiagnosis(checker(v).Check(g))
+		d := convert.BriefDiagnosis(checker(v).Check(g), q.Get("candidates") == "true")
 		if !selector.Selects(s.o.GroupRules().For(g.ID).Labels, d) {
 			return nil, api.ReadAt{}
 		}

@@ -48,8 +48,16 @@ type TroubledPartition struct {
 	HasFailedDisk bool
 }
 
-// HealthAt returns the cluster's health at the given time.
-func (r *Recording) HealthAt(at time.Time) (h Health) {
+// HealthAt returns the cluster's health at the given time. The caller must not modify it.
+func (r *Recording) HealthAt(at time.Time) Health {
+	h, isCached := r.health.Load(at.UnixMilli())
+	if !isCached {
+		h, _ = r.health.LoadOrStore(at.UnixMilli(), r.readHealth(at))
+	}
+	return h.(Health)
+}
+
+func (r *Recording) readHealth(at time.Time) (h Health) {
 	h.Registrations = r.registrationsAt(at.UnixMilli())
 	var running []*broker
 	for _, id := range r.Brokers() {

@@ -42,6 +42,9 @@ type Recording struct {
 	listeners map[string]int32     // the brokers and controllers by each address that has a Listener
 
 	registrations []registrationChange // oldest first
+
+	// health caches HealthAt by time. Every finding of every replay is compared with the same instants.
+	health *sync.Map
 }
 
 // state is a Fact whose value is decoded on first use.
@@ -76,7 +79,7 @@ func Open(path string) (*Recording, error) {
 	r := &Recording{
 		timelines: make(map[Subject][]*state), names: make(map[Subject][]string), messages: make(map[string][]message),
 		logs: make(map[string][]batch), brokers: make(map[string]int32), headers: make(map[string][]header),
-		listeners: make(map[string]int32),
+		listeners: make(map[string]int32), health: new(sync.Map),
 	}
 	for _, f := range archive.File {
 		content, err := fs.ReadFile(archive, f.Name)

@@ -44,7 +44,7 @@ func (j *judge) checkAssertions(d *diagnosis, at time.Time) {
 			j.failAssertion("place "+f.Place, f, at, f.PlaceEvidence)
 		}
 		for _, h := range harms {
-			if f.Severity != "info" && h.advice.MatchString(f.FullRemedy()) && h.harms(j.Truth) {
+			if f.Severity != "info" && h.harms(j.Truth) && h.advice.MatchString(f.FullRemedy()) {
 				j.failAssertion("advice to "+h.name, f, at, f.FullRemedy())
 			}
 		}

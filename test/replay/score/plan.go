@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -136,9 +135,7 @@ func (b *batch) grade(t *testing.T, p pass) (scored, compared Board) {
 	faults, isCompared := subjectFaults(manifest.Runs, b.truths), p.comparedAs != ""
 	r := newReplay(t, p.mode, b.recording, &manifest)
 	r.samples, r.explains = true, p.isScored && *transcripts != ""
-	if !isCompared {
-		r.detailInterval = time.Minute
-	}
+	r.samplesCandidates = isCompared
 	if isCompared || faults != nil {
 		r.subjects, r.subjectOf = make(map[Subject][]sample), subjectsByGroup(manifest.Runs, b.truths)
 	}

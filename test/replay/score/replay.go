@@ -108,8 +108,8 @@ type replay struct {
 	start time.Time
 	// samples is set if a sidecar's diagnoses are read periodically, which only grading needs.
 	samples bool
-	// detailInterval is the longest time for which the candidates of an unchanged finding are not read again.
-	detailInterval time.Duration
+	// samplesCandidates is set if every sample needs current candidates. Otherwise they are read when a finding changes, and after detailInterval.
+	samplesCandidates bool
 	// explains is set if the real explain command is run too, with explainFlags.
 	explains     bool
 	explainFlags []string
@@ -127,6 +127,8 @@ type replay struct {
 const (
 	// sampleInterval is how often a sidecar's diagnoses are read, and therefore the resolution of the time to detection.
 	sampleInterval = 5 * time.Second
+	// detailInterval is the longest time for which the candidates of an unchanged finding are not read again.
+	detailInterval = time.Minute
 	// Scenarios whose questions are asked within the same lookInterval share a one-shot query, which starts at its end.
 	lookInterval = 5 * time.Second
 	// downtime is how long a sidecar is down during a restart.
@@ -407,10 +409,16 @@ func (m *replay) sampleGroups(t *testing.T, client *http.Client, all map[string]
 			Group     string
 			Diagnosis diagnosis
 		}
+		Next string
 	}
-	get(t, client, "/v1/groups?limit=1000", &list)
+	get(t, client, fmt.Sprint("/v1/groups?limit=1000&candidates=", m.samplesCandidates), &list)
+	assert.Empty(t, list.Next, "the groups must fit on one page")
 	for _, g := range list.Groups {
-		if o := all[g.Group]; o != nil {
+		switch o := all[g.Group]; {
+		case o == nil:
+		case m.samplesCandidates:
+			o.samples = append(o.samples, sample{time.Now(), g.Diagnosis})
+		default:
 			m.sample(t, client, g.Group, o, g.Diagnosis)
 		}
 	}
@@ -424,7 +432,7 @@ func (m *replay) sample(t *testing.T, client *http.Client, id string, o *observa
 			outline.WriteString(fmt.Sprint(f.Kind, f.Place, f.leadingCause(), f.suspects()))
 		}
 	}
-	if outline.String() != "" && (outline.String() != o.outline || time.Since(o.detailedAt) >= m.detailInterval) {
+	if outline.String() != "" && (outline.String() != o.outline || time.Since(o.detailedAt) >= detailInterval) {
 		var g struct{ Diagnosis diagnosis }
 		get(t, client, "/v1/groups/"+url.PathEscape(id), &g)
 		listed, o.detailedAt = g.Diagnosis, time.Now()

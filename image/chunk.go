@@ -67,6 +67,25 @@ func (c chunk) replicas(i int, list []kafka.NodeID) ([]kafka.NodeID, bool) {
 	return l.readReplicas(row, list), true
 }
 
+// leader returns the leader of row i and reports whether the partition exists.
+func (c chunk) leader(i int) (kafka.NodeID, bool) {
+	if i >= c.rows() {
+		return kafka.NoNode, false
+	}
+	l := c.layout()
+	size := l.size()
+	row := c.row(i, size)
+	switch row[0] {
+	case rowAbsent:
+		return kafka.NoNode, false
+	case rowWide:
+		var p Partition
+		readWide(c.wide(row, size), &p)
+		return p.Leader, true
+	}
+	return l.readLeader(row), true
+}
+
 // count returns the number of partitions present in the chunk.
 func (c chunk) count() int {
 	l := c.layout()

@@ -197,6 +197,16 @@ func (l *layout) readReplicas(row string, list []kafka.NodeID) []kafka.NodeID {
 	return list
 }
 
+// readLeader returns the leader of a row that is neither absent nor wide.
+func (l *layout) readLeader(row string) kafka.NodeID {
+	index := row[1] & noLeader
+	if index == noLeader {
+		return kafka.NoNode
+	}
+	at := l.replicasAt() + int(index*l.idBytes)
+	return kafka.NodeID(number(row, &at, l.idBytes))
+}
+
 func number(s string, at *int, bytes uint8) uint32 {
 	i := *at
 	*at += int(bytes)

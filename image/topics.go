@@ -235,6 +235,16 @@ func (t Topic) AppendReplicas(list []kafka.NodeID, number int32) ([]kafka.NodeID
 	return c.replicas(int(number)%chunkRows, list)
 }
 
+// Leader returns a partition's leader, or kafka.NoNode, without decoding the rest of the partition. It returns false if the
+// partition does not exist.
+func (t Topic) Leader(number int32) (kafka.NodeID, bool) {
+	c := t.row.chunk(uint32(number) / chunkRows)
+	if c == "" {
+		return kafka.NoNode, false
+	}
+	return c.leader(int(number) % chunkRows)
+}
+
 // Partitions yields each partition and its number, in ascending order. The *Partition is reused between iterations.
 func (t Topic) Partitions() iter.Seq2[int32, *Partition] {
 	return func(yield func(int32, *Partition) bool) {

@@ -49,6 +49,11 @@ func requireModel(t *testing.T, want model, got *TopicsImage) {
 			require.True(t, w.Equal(p), "topic %s partition %d: want %+v, got %+v", name, number, w, *p)
 			replicas, ok := byName.AppendReplicas(nil, number)
 			require.True(t, ok && slices.Equal(w.Replicas, replicas))
+			leader, ok := byName.Leader(number)
+			require.True(t, ok && leader == w.Leader)
+			_, hasNext := topic.partitions[number+1]
+			_, ok = byName.Leader(number + 1)
+			require.True(t, ok == hasNext)
 			last = number
 		}
 		walk, dense := byName.Replicas(), int32(0)

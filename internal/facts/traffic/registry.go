@@ -46,9 +46,8 @@ type Registry struct {
 	// maxAge is the age up to which a reading is current. It is 0 before the first round.
 	maxAge int64
 	// notable is the result of Notable as of the last round.
-	notable   []Status
-	deleted   []string        // the topics whose rows must be deleted
-	partition image.Partition // reused by Add
+	notable []Status
+	deleted []string // the topics whose rows must be deleted
 }
 
 // topic is the state of one topic name, which outlasts a re-creation.
@@ -86,7 +85,6 @@ func (r *Registry) Add(topics *image.TopicsImage, leader kafka.NodeID, w *Waterm
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	at := now - max(w.Age, 0)
-	p := &r.partition
 	for i := range w.Topics {
 		read := &w.Topics[i]
 		described, exists := topics.ByID(read.ID)
@@ -102,8 +100,10 @@ func (r *Registry) Add(topics *image.TopicsImage, leader kafka.NodeID, w *Waterm
 		}
 		for pair := read.Ends; len(pair) >= 2; pair = pair[2:] {
 			number, end := pair[0], pair[1]
-			isValid := 0 <= number && number < int64(len(t.ends)) && end >= 0
-			if isValid && described.Partition(int32(number), p) && p.Leader == leader {
+			if isValid := 0 <= number && number < int64(len(t.ends)) && end >= 0; !isValid {
+				continue
+			}
+			if current, exists := described.Leader(int32(number)); exists && current == leader {
 				t.take(number, end, at)
 			}
 		}

@@ -157,12 +157,19 @@ func (v *verdicts) assessGroup(key groupKey, l *groupLog, now time.Time) {
 		v.waiting[key] = struct{}{} // its polls expire
 	} else if g.Polled {
 		next.applyPoll(l.pollOf(key.group))
-	} else if next.Answer.Verdict == topichash.Pending || next.Answer.Verdict == topichash.Unknown {
+	} else if mayChangeWithTime(&next.Answer) {
 		v.waiting[key] = struct{}{}
 	}
 	if old == nil || !old.same(next) {
 		v.viewBuilder.setGroup(next)
 	}
+}
+
+// mayChangeWithTime reports whether a verdict must be reassessed on every tick. Like a match, a group without members or without a
+// stored hash keeps its verdict until a record changes the group or its topics.
+func mayChangeWithTime(a *topichash.Answer) bool {
+	awaitsRecord := a.Reason == topichash.NoMembers || a.Reason == topichash.NotStoredYet
+	return a.Verdict == topichash.Pending || a.Verdict == topichash.Unknown && !awaitsRecord
 }
 
 // groupToShow returns the state of a group that readers should see, or nil if the group should be hidden. While a

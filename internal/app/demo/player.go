@@ -4,7 +4,7 @@
 // A recording holds the segments of the metadata log and of __consumer_offsets that a real Kafka cluster wrote during a
 // scenario, from the first record on, along with the log end offsets that its brokers reported and a Manifest.
 // test/live/node creates it, and it is embedded in the binary. The player feeds the batches to the pipeline in timestamp
-// order, as the sources of a live sidecar would. It uses a store on disk, and the recording's time as the clock.
+// order, as the sources of a live sidecar would. It uses the recording's time as the clock.
 package demo
 
 import (
@@ -13,8 +13,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
@@ -40,8 +41,7 @@ type Options struct {
 	Pause time.Duration
 	// Until, if positive, stops playback that long after the start of the recording.
 	Until time.Duration
-	// StoreDir is the directory of the store, which is kept. If it is empty, the store is in a temporary directory that
-	// Close removes.
+	// StoreDir is the directory of the store, which is kept. If it is empty, the store is in memory.
 	StoreDir string
 
 	// These hooks let tests observe each stored hash and each view.
@@ -72,7 +72,6 @@ type Player struct {
 	handle
 	o         Options
 	recording *Recording
-	temporary string // directory that Close removes
 	store     *store.Store
 	cluster   *replay.Replay
 	settled   map[rebalance.ID]bool
@@ -90,17 +89,13 @@ var placeholder = kafkacmd.Source{Bootstrap: "HOST:PORT"}
 // New returns a Player for recording r, and opens its store and pipeline.
 func New(r *Recording, o Options) (*Player, error) {
 	p := &Player{o: o, recording: r, settled: make(map[rebalance.ID]bool), now: time.UnixMilli(min(r.Steps[0].At, r.cluster.Batches[0].At))}
-	dir := o.StoreDir
-	if dir == "" {
-		var err error
-		if dir, err = os.MkdirTemp("", "kraftside-demo-"); err != nil {
-			return nil, err
-		}
-		p.temporary = dir
+	dir, files := o.StoreDir, vfs.Default
+	if dir == "" { // the player commits after every batch, and a disk would have to sync each commit
+		dir, files = "/demo", vfs.NewMem()
 	}
 	var err error
-	if p.store, _, err = store.Open(dir, store.Options{ClusterID: r.ClusterID, Now: p.now}); err != nil {
-		return nil, errors.Join(fmt.Errorf("open the store: %w", err), p.removeTemporary())
+	if p.store, _, err = store.Open(dir, store.Options{ClusterID: r.ClusterID, Now: p.now, FS: files}); err != nil {
+		return nil, fmt.Errorf("open the store: %w", err)
 	}
 	if p.cluster, err = replay.New(r.cluster, r.ClusterID, p.now, pipeline.Options{
 		Store: p.store, OnMetadata: p.onMetadata, OnCheck: p.onCheck, OnRebalance: p.onRebalance,
@@ -126,17 +121,8 @@ func (p *Player) Now() time.Time { return p.cluster.Now() }
 // StoreStatus returns the status of the store.
 func (p *Player) StoreStatus() store.Status { return p.store.Status() }
 
-// Close closes the store, and removes it if it is a temporary one.
-func (p *Player) Close() error {
-	return errors.Join(p.store.Close(), p.removeTemporary())
-}
-
-func (p *Player) removeTemporary() error {
-	if p.temporary == "" {
-		return nil
-	}
-	return os.RemoveAll(p.temporary)
-}
+// Close closes the store.
+func (p *Player) Close() error { return p.store.Close() }
 
 // Play plays the recording to its end or to Options.Until, unless ctx is canceled. At the end of the recording, it returns
 // an error if any metadata hash that a coordinator stored was never compared with a computed hash.

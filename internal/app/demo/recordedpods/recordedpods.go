@@ -3,11 +3,13 @@ package recordedpods
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/fields"
@@ -18,10 +20,20 @@ import (
 
 // Server returns an API server that serves the lists and logs of a snapshot.
 func Server(s *recording.Snapshot) http.Handler {
+	lists := make(map[string]func() ([]object, error)) // by resource
+	for resource, list := range s.Lists {
+		lists[resource] = sync.OnceValues(func() ([]object, error) { return parseList(list) })
+	}
 	mux := http.NewServeMux()
 	for _, group := range []string{"/api/v1", "/apis/{group}/{version}"} {
 		for _, scope := range []string{"", "/namespaces/{namespace}"} {
-			mux.HandleFunc("GET "+group+scope+"/{resource}", func(w http.ResponseWriter, r *http.Request) { serveList(w, r, s) })
+			mux.HandleFunc("GET "+group+scope+"/{resource}", func(w http.ResponseWriter, r *http.Request) {
+				if resource := r.PathValue("resource"); s.Lists[resource] != nil {
+					serveList(w, r, lists[resource])
+				} else {
+					http.NotFound(w, r)
+				}
+			})
 		}
 	}
 	mux.HandleFunc("GET /apis/{group}/{version}", func(w http.ResponseWriter, r *http.Request) {
@@ -36,21 +48,20 @@ func Server(s *recording.Snapshot) http.Handler {
 // customResources holds the resource whose list shows that an API group was installed.
 var customResources = map[string]string{"argoproj.io": "rollouts", "keda.sh": "scaledobjects"}
 
-func serveList(w http.ResponseWriter, r *http.Request, s *recording.Snapshot) {
-	if s.Lists[r.PathValue("resource")] == nil {
-		http.NotFound(w, r)
-		return
+// object is an item of a list, with the attributes by which a request can select it.
+type object struct {
+	raw       json.RawMessage
+	namespace string
+	labels    labels.Set
+	fields    fields.Set
+}
+
+func parseList(text []byte) (all []object, err error) {
+	var list struct{ Items []json.RawMessage }
+	if err := json.Unmarshal(text, &list); err != nil {
+		return nil, err
 	}
-	byLabels, err := labels.Parse(r.FormValue("labelSelector"))
-	byFields, fieldsErr := fields.ParseSelector(r.FormValue("fieldSelector"))
-	var list struct {
-		Items []json.RawMessage `json:"items"`
-	}
-	if err != nil || fieldsErr != nil || json.Unmarshal(s.Lists[r.PathValue("resource")], &list) != nil {
-		http.Error(w, `{"message":"invalid selector or resource"}`, http.StatusBadRequest)
-		return
-	}
-	list.Items = slices.DeleteFunc(list.Items, func(item json.RawMessage) bool {
+	for _, item := range list.Items {
 		var o struct {
 			Metadata struct {
 				Name, Namespace string
@@ -60,11 +71,29 @@ func serveList(w http.ResponseWriter, r *http.Request, s *recording.Snapshot) {
 			Reason string
 		}
 		_ = json.Unmarshal(item, &o) // the list was valid
-		isInScope := r.PathValue("namespace") == "" || r.PathValue("namespace") == o.Metadata.Namespace
-		return !isInScope || !byLabels.Matches(o.Metadata.Labels) ||
-			!byFields.Matches(fields.Set{"metadata.name": o.Metadata.Name, "status.podIP": o.Status.PodIP, "reason": o.Reason})
-	})
-	_ = json.NewEncoder(w).Encode(list) // the client is gone
+		all = append(all, object{
+			raw: item, namespace: o.Metadata.Namespace, labels: o.Metadata.Labels,
+			fields: fields.Set{"metadata.name": o.Metadata.Name, "status.podIP": o.Status.PodIP, "reason": o.Reason},
+		})
+	}
+	return all, nil
+}
+
+func serveList(w http.ResponseWriter, r *http.Request, list func() ([]object, error)) {
+	byLabels, labelsErr := labels.Parse(r.FormValue("labelSelector"))
+	byFields, fieldsErr := fields.ParseSelector(r.FormValue("fieldSelector"))
+	all, err := list()
+	if errors.Join(err, labelsErr, fieldsErr) != nil {
+		http.Error(w, `{"message":"invalid selector or resource"}`, http.StatusBadRequest)
+		return
+	}
+	namespace, selected := r.PathValue("namespace"), []json.RawMessage{}
+	for _, o := range all {
+		if isInScope := namespace == "" || namespace == o.namespace; isInScope && byLabels.Matches(o.labels) && byFields.Matches(o.fields) {
+			selected = append(selected, o.raw)
+		}
+	}
+	_ = json.NewEncoder(w).Encode(map[string]any{"items": selected}) // the client is gone
 }
 
 func serveLog(w http.ResponseWriter, r *http.Request, s *recording.Snapshot) {

@@ -72,7 +72,7 @@ func (r *Replay) Tick(ctx context.Context, now time.Time) error {
 	if at-r.roundAt >= roundInterval {
 		r.roundAt = at
 		r.Lag.Round(ctx)
-		diagnose.NewChecker(r.Pipeline.View(), now, r.Pipeline.AppendOffsets, r.Lag).UpdateIncidents(nil)
+		diagnose.NewChecker(r.Pipeline.View(), now, r.Pipeline.AppendOffsets, r.Lag).WithReuse().UpdateIncidents(nil)
 	}
 	return nil
 }

@@ -39,9 +39,9 @@ type topic struct {
 var synonyms = map[string]string{"stalled": "stuck", "poisonpill": "badrecord", "verdict": "concepts", "sizing": "cost"}
 
 // key returns the form in which names are compared, so that "crash loop" finds crashLoop.
-func key(name string) string {
-	return strings.NewReplacer(" ", "", "-", "", "_", "").Replace(strings.ToLower(name))
-}
+func key(name string) string { return withoutSeparators.Replace(strings.ToLower(name)) }
+
+var withoutSeparators = strings.NewReplacer(" ", "", "-", "", "_", "")
 
 var topics = sync.OnceValue(func() []topic {
 	return slices.Concat(files(page, "*.md"), findingSections(), tableRows(rootCause, "cause"),

@@ -37,6 +37,12 @@ func TestMemoAgreesWithFullSweep(t *testing.T) {
 			want, _ := full.describe(false, seen)
 			got, skipped := reusing.describe(true, seen)
 			require.Equal(t, want, got, "seed %d, step %d, after %q", seed, step, full.events)
+			for _, g := range full.groups {
+				want, got := full.tracker.History(g.id), reusing.tracker.History(g.id)
+				if !slices.Equal(want, got) { // which is much faster than require
+					require.Equal(t, want, got, "%s, seed %d, step %d, after %q", g.id, seed, step, full.events)
+				}
+			}
 			steady, all = steady+skipped, all+len(full.groups)
 		}
 	}
@@ -329,7 +335,7 @@ func (w *world) describe(reuses bool, seen map[Kind]bool) (lines []string, stead
 	}
 	lines = append(lines, fmt.Sprint(numHealthy, " groups keep up"))
 	for g := range w.View().GroupsFrom("") {
-		lines = append(lines, fmt.Sprint(w.tracker.Uncommitted(g.ID), w.tracker.History(g.ID)))
+		lines = append(lines, fmt.Sprint(w.tracker.Uncommitted(g.ID)))
 		for kind, severity := range c.Kinds(g) {
 			lines, seen[kind] = append(lines, fmt.Sprint(g.ID, " ", kind, " ", severity)), true
 		}

@@ -249,7 +249,7 @@ func simulateWorkloads(t *testing.T, all []*workload, duration time.Duration) {
 		rules := &Rules{
 			Config: settings, Started: monday, Sender: n, GroupRules: func() *grouprules.List { return nil },
 			Checker: func(v *pipeline.View, now time.Time) *diagnose.Checker {
-				return diagnose.NewChecker(v, now, c.AppendOffsets, tracker)
+				return diagnose.NewChecker(v, now, c.AppendOffsets, tracker).WithReuse()
 			},
 		}
 		for now := step; now <= duration; now += step {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/topic"
+	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/test/harness/clustertest"
 	"github.com/kraftside/kraftside/test/harness/sampling"
 )
@@ -34,6 +35,7 @@ type simulatedTopic struct {
 	name, class string
 	shape       shape
 	random      *rand.Rand
+	producer    *clustertest.Producer
 	silentFrom  float64
 	// missedFrom is when the silence first suppressed a message, and reportedAt when it was reported.
 	missedFrom, reportedAt float64
@@ -69,18 +71,20 @@ func TestTopicFortnight(t *testing.T) {
 				topic.silentFrom = began + learningHours + between(r, 0, fortnightHours-silenceHours)
 			}
 			c.Produce(topic.name, 0)
-			c.Producers[topic.name].Ends[0] = 1e6
+			topic.producer = c.Producers[topic.name]
+			topic.producer.Ends[0] = 1e6
 			all[topic.name], names = topic, append(names, topic.name)
 		}
 	}
 
+	var healthCache health.Cache
 	for step := 0; ; step++ {
 		at := c.Now().Sub(monday).Hours()
 		if at >= began+learningHours+fortnightHours {
 			break
 		}
 		for _, topic := range all {
-			c.Producers[topic.name].Ends[0] += topic.write(at)
+			topic.producer.Ends[0] += topic.write(at)
 		}
 		c.Wait(clustertest.ReadingInterval)
 		c.ReadTraffic()
@@ -91,7 +95,7 @@ func TestTopicFortnight(t *testing.T) {
 			continue
 		}
 		c.MetadataProgress(c.Progress)
-		for name, p := range newChecker(c).AllTrafficProblems() {
+		for name, p := range newChecker(c, &healthCache).AllTrafficProblems() {
 			topic, result := all[name], results[all[name].class]
 			assert.Equal(t, engine.Warning, p.Severity, "%s pages at hour %.1f", name, at)
 			isNew := topic.warnedAt == 0 || at-topic.warnedAt > 0.5
@@ -185,8 +189,9 @@ func (r *fortnightResult) String() string {
 }
 
 // newChecker returns a checker for the topics of a cluster whose brokers and controllers are healthy.
-func newChecker(c *clustertest.Cluster) *topic.Checker {
-	shared := engine.NewShared(c.View(), c.Now(), nil)
+func newChecker(c *clustertest.Cluster, cache *health.Cache) *topic.Checker {
+	v := c.View()
+	shared := engine.NewShared(v, c.Now(), nil)
 	shared.SkipsCauses = true
-	return topic.NewChecker(&shared, topic.Cluster{Health: c.Checker().ClusterState().Health, HasLostQuorumOrBrokers: func() bool { return false }})
+	return topic.NewChecker(&shared, topic.Cluster{Health: cache.Of(v.Image, v.BrokerConfigs), HasLostQuorumOrBrokers: func() bool { return false }})
 }

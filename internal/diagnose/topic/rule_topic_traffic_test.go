@@ -283,23 +283,29 @@ func TestRetiredProducerIsNeverBlamedOnItsACL(t *testing.T) {
 // Without keys, a producer fills one random partition for a while, and then another (KIP-794).
 func TestStickyPartitionerLeavesNoPartitionIdle(t *testing.T) {
 	c, r := clustertest.New(t), rand.New(rand.NewPCG(1, 0))
-	type sticky struct{ partitions, seconds, current int }
+	type sticky struct {
+		seconds, current int
+		ends             []float64
+	}
 	all := make(map[string]*sticky)
 	for _, partitions := range []int{2, 4, 12} {
 		for _, seconds := range []int{2, 4, 8, 15, 30, 60, 160, 600} {
 			name := fmt.Sprint("sticky-", partitions, "-", seconds)
-			all[name] = &sticky{partitions: partitions, seconds: seconds}
 			c.Produce(name, make([]float64, partitions)...)
+			all[name] = &sticky{seconds: seconds, ends: c.Producers[name].Ends}
 		}
 	}
-	names, warnings := slices.Sorted(maps.Keys(all)), make(map[string]int64)
+	var producers []*sticky
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		producers = append(producers, all[name])
+	}
+	warnings := make(map[string]int64)
 	for now := 1; now <= sampling.Pick(14, 2)*24*3600; now++ {
-		for _, name := range names {
-			s := all[name]
+		for _, s := range producers {
 			if now%s.seconds == 0 {
-				s.current = r.IntN(s.partitions)
+				s.current = r.IntN(len(s.ends))
 			}
-			c.Producers[name].Ends[s.current] += 20
+			s.ends[s.current] += 20
 		}
 		if now%int(clustertest.ReadingInterval.Seconds()) != 0 {
 			continue

@@ -33,9 +33,10 @@ type Cluster struct {
 	Progress metadatalog.Progress
 	starts   int // see StartAgain
 	// Traffic is read every 15 s while time passes, once a test has called produce.
-	Traffic   *traffic.Registry
-	Producers map[string]*Producer
-	HasACLs   bool // see changeHarmlessly
+	Traffic    *traffic.Registry
+	Producers  map[string]*Producer
+	watermarks []traffic.TopicWatermarks // reused by ReadTraffic
+	HasACLs    bool                      // see changeHarmlessly
 	// GroupRules may be nil.
 	GroupRules *grouprules.List
 	// Revise, if set, changes the facts that the metadata records yield, for those that no record can express.

@@ -14,6 +14,7 @@ const ReadingInterval = 15 * time.Second
 type Producer struct {
 	Id          string
 	rates, Ends []float64
+	reading     []int64 // reused by ReadTraffic
 }
 
 // Produce sets the rates of a topic's partitions from now on. It first creates a topic that does not exist, whose partitions have
@@ -52,24 +53,26 @@ func (c *Cluster) Write(d time.Duration) {
 
 func (c *Cluster) ReadTraffic() {
 	topics, now := c.View().Image.Topics(), c.Now().UnixMilli()
-	w, leaders := traffic.Watermarks{Topics: make([]traffic.TopicWatermarks, 0, len(c.Producers))}, 0
+	w, leaders := traffic.Watermarks{Topics: c.watermarks[:0]}, 0
 	for name, p := range c.Producers {
 		topic, _ := topics.ByName(name)
-		read := traffic.TopicWatermarks{ID: topic.ID()}
+		read := traffic.TopicWatermarks{ID: topic.ID(), Ends: p.reading[:0]}
 		for number, end := range p.Ends {
 			read.Ends = append(read.Ends, int64(number), int64(end))
 		}
+		p.reading = read.Ends
 		w.Topics, leaders = append(w.Topics, read), max(leaders, len(p.Ends))
 	}
+	c.watermarks = w.Topics
 	for leader := range kafka.NodeID(min(leaders, 3)) {
 		c.Traffic.Add(topics, leader+1, &w, now)
 	}
-	var first image.Partition
 	c.Traffic.EndRound(traffic.Round{
 		Topics: topics, Now: now, Interval: ReadingInterval.Milliseconds(),
 		MaxSilence: func(topic string) int64 { return c.GroupRules.ForTopic(topic).MaxSilence.Milliseconds() },
 		IsBlocked: func(t image.Topic) bool {
-			return t.Partition(0, &first) && first.Leader == kafka.NoNode
+			leader, exists := t.Leader(0)
+			return exists && leader == kafka.NoNode
 		},
 	})
 }

@@ -6,6 +6,7 @@ import (
 	_ "embed" // of the recording
 	"net"
 	"net/http/httptest"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,31 +25,55 @@ var SixGroups []byte
 
 // Play plays a recording to its end. The player is closed when the test ends.
 func Play(t testing.TB, archive []byte) *demo.Player {
+	p := play(t, archive)
+	t.Cleanup(func() { require.NoError(t, p.Close()) })
+	return p
+}
+
+func play(t testing.TB, archive []byte) *demo.Player {
 	r, err := demo.Read(archive)
 	require.NoError(t, err)
 	p, err := demo.New(r, demo.Options{})
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, p.Close()) })
 	_, err = p.Play(t.Context())
 	require.NoError(t, err)
 	return p
 }
 
+// served holds the player of each recording that has been served, by the content of its archive. Servers only read a player, so all
+// tests of a process share one.
+var served = struct {
+	sync.Mutex
+	players map[string]*demo.Player
+}{players: make(map[string]*demo.Player)}
+
+// playOnce is like Play, but returns the same player to every test, and never closes it.
+func playOnce(t testing.TB, archive []byte) *demo.Player {
+	served.Lock()
+	defer served.Unlock()
+	p := served.players[string(archive)]
+	if p == nil {
+		p = play(t, archive)
+		served.players[string(archive)] = p
+	}
+	return p
+}
+
 // ServeAdmin plays a recording, and serves the Admin API endpoint as the demo does until the test ends. It returns its HOST:PORT.
 func ServeAdmin(t testing.TB, archive []byte) string {
-	endpoint, err := admin.New(recording.Of(Play(t, archive)).AdminOptions())
+	endpoint, err := admin.New(recording.Of(playOnce(t, archive)).AdminOptions())
 	require.NoError(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	served := make(chan error, 1)
-	go func() { served <- endpoint.Serve(t.Context(), l) }()
-	t.Cleanup(func() { require.NoError(t, <-served) })
+	ended := make(chan error, 1)
+	go func() { ended <- endpoint.Serve(t.Context(), l) }()
+	t.Cleanup(func() { require.NoError(t, <-ended) })
 	return l.Addr().String()
 }
 
 // Serve plays a recording, and serves the web UI and the HTTP API as the demo does until the test ends. It returns the server's URL.
 func Serve(t testing.TB, archive []byte) string {
-	sidecar, err := web.New(recording.Of(Play(t, archive)).WebOptions("test"))
+	sidecar, err := web.New(recording.Of(playOnce(t, archive)).WebOptions("test"))
 	require.NoError(t, err)
 	server := httptest.NewServer(sidecar)
 	t.Cleanup(func() {

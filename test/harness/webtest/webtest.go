@@ -4,6 +4,7 @@ package webtest
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -191,25 +192,47 @@ func (c *Cluster) batch(base kafka.Offset, epoch kafka.Epoch, keys, values [][]b
 // groupRecord encodes the __consumer_offsets record that line describes. The record's group must belong to the given
 // partition.
 func (c *Cluster) groupRecord(partition int32, line string) (key, value []byte) {
+	k, v, err := c.parseGroupRecord(line)
+	if err == nil {
+		key, err = grouprecord.AppendKey(nil, k)
+	}
+	if err == nil && v != nil {
+		value, err = grouprecord.AppendValue(nil, v, v.Type().HighestVersion())
+	}
+	// Simulations append millions of records, and each call of require walks the stack.
+	if err != nil {
+		c.tb.Fatalf("%s: %v", line, err)
+	}
+	topic, _ := c.View().Image.Topics().ByName(kafka.OffsetsTopic)
+	if own := groups.PartitionFor(k.Owner(), int32(topic.NumPartitions())); own != partition {
+		c.tb.Fatalf("%s belongs to partition %d, not %d", line, own, partition)
+	}
+	return key, value
+}
+
+// parseGroupRecord returns the record that line describes. The value is nil for a tombstone.
+func (c *Cluster) parseGroupRecord(line string) (grouprecord.Key, grouprecord.Value, error) {
 	kind, fields, _ := strings.Cut(line, " ")
 	number, err := strconv.Atoi(kind)
-	require.NoError(c.tb, err, line)
-	require.Contains(c.tb, recordtest.New, grouprecord.Type(number), line)
-	k, v := recordtest.New[grouprecord.Type(number)]()
-	in := json.NewDecoder(strings.NewReader(recordtest.Expand(c.tb, c.expandHashes(fields))))
+	newRecord := recordtest.New[grouprecord.Type(number)]
+	if err != nil || newRecord == nil {
+		return nil, nil, fmt.Errorf("unknown record type %s", kind)
+	}
+	if strings.Contains(fields, `"$`) {
+		fields = recordtest.Expand(c.tb, c.expandHashes(fields))
+	}
+	k, v := newRecord()
+	in := json.NewDecoder(strings.NewReader(fields))
 	in.DisallowUnknownFields()
-	require.NoError(c.tb, in.Decode(k), line)
-	topic, _ := c.View().Image.Topics().ByName(kafka.OffsetsTopic)
-	require.Equal(c.tb, partition, groups.PartitionFor(k.Owner(), int32(topic.NumPartitions())), "the partition of %s", line)
-	key = recordtest.Key(c.tb, k)
-	var raw json.RawMessage
-	require.NoError(c.tb, in.Decode(&raw), line)
-	if string(raw) == "null" {
-		return key, nil
+	var value json.RawMessage
+	if err := errors.Join(in.Decode(k), in.Decode(&value)); err != nil {
+		return nil, nil, err
+	}
+	if string(value) == "null" {
+		return k, nil, nil
 	}
 	v.Reset()
-	require.NoError(c.tb, json.Unmarshal(raw, v), line)
-	return key, recordtest.Value(c.tb, v, v.Type().HighestVersion())
+	return k, v, json.Unmarshal(value, v)
 }
 
 var (

@@ -35,6 +35,8 @@ type Options struct {
 	MinFree int64
 	// Now is the time at which the store is opened. A new store records it as its creation time.
 	Now time.Time
+	// InMemory makes a store without an FS keep its files in memory. They are lost when the store is closed.
+	InMemory bool
 	// FS is the file system. If nil, the operating system's is used.
 	FS vfs.FS
 	// FreeBytes returns the free space on the disk that holds dir. If nil, FS is queried.
@@ -91,6 +93,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.FS == nil {
 		o.FS = vfs.Default
+		if o.InMemory {
+			o.FS = vfs.NewMem()
+		}
 	}
 	if o.FreeBytes == nil {
 		fs := o.FS

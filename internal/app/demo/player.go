@@ -15,8 +15,6 @@ import (
 	"math"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image/loader"
@@ -89,12 +87,10 @@ var placeholder = kafkacmd.Source{Bootstrap: "HOST:PORT"}
 // New returns a Player for recording r, and opens its store and pipeline.
 func New(r *Recording, o Options) (*Player, error) {
 	p := &Player{o: o, recording: r, settled: make(map[rebalance.ID]bool), now: time.UnixMilli(min(r.Steps[0].At, r.cluster.Batches[0].At))}
-	dir, files := o.StoreDir, vfs.Default
-	if dir == "" { // the player commits after every batch, and a disk would have to sync each commit
-		dir, files = "/demo", vfs.NewMem()
-	}
+	// The player commits after every batch, and a disk would have to sync each commit.
+	storeOptions := store.Options{ClusterID: r.ClusterID, Now: p.now, InMemory: o.StoreDir == ""}
 	var err error
-	if p.store, _, err = store.Open(dir, store.Options{ClusterID: r.ClusterID, Now: p.now, FS: files}); err != nil {
+	if p.store, _, err = store.Open(cmp.Or(o.StoreDir, "/demo"), storeOptions); err != nil {
 		return nil, fmt.Errorf("open the store: %w", err)
 	}
 	if p.cluster, err = replay.New(r.cluster, r.ClusterID, p.now, pipeline.Options{

@@ -7,7 +7,6 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/trafficwatch"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
-	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/kafka"
 )
 
@@ -18,18 +17,11 @@ func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
 	}
 	return trafficwatch.New(trafficwatch.Config{
 		View: s.View, Registry: traffic.NewRegistry(), Rules: s.groupRules, NewReader: s.endsReader,
-		AskPeer: s.askPeerForTraffic,
+		ReadsDisk: s.config.EndsSource() == config.LagDir,
+		AskPeer: func(ctx context.Context, broker kafka.NodeID, request []byte) ([]byte, error) {
+			return s.server.handler.AskPeerForTraffic(ctx, broker, request) // the server is created later
+		},
 	})
-}
-
-// askPeerForTraffic implements trafficwatch.Config.AskPeer. During an upgrade, neither version's sidecars would check a topic whose
-// leaders have sidecars of both versions, so this sidecar queries those brokers itself if it can.
-func (s *Sidecar) askPeerForTraffic(ctx context.Context, broker kafka.NodeID, request []byte) ([]byte, error) {
-	response, err := s.server.handler.AskPeerForTraffic(ctx, broker, request)
-	if _, isOtherVersion := errors.AsType[*protocolversion.MismatchError](err); isOtherVersion && s.ends.disk == nil {
-		return nil, trafficwatch.ErrReadBroker
-	}
-	return response, err
 }
 
 // readsEnds reports whether endsReader has a source.

@@ -58,19 +58,18 @@ func (r *reading) isDone() bool {
 	}
 }
 
-// read returns the high watermarks of the partitions that it could read. It returns none if that takes longer than the interval, as
+// read returns the high watermarks of the partitions that it could read. It returns none if that takes longer than patience, as
 // on a hung volume. The result must not be modified.
-func (l *leader) read(ctx context.Context, v *pipeline.View, partitions func() []lag.Partition) traffic.Watermarks {
-	interval := intervalFor(v)
+func (l *leader) read(ctx context.Context, v *pipeline.View, patience time.Duration, partitions func() []lag.Partition) traffic.Watermarks {
 	l.mu.Lock()
 	r := l.last
-	if r == nil || r.isDone() && time.Since(r.endedAt) >= interval/3 {
+	if r == nil || r.isDone() && time.Since(r.endedAt) >= intervalFor(v)/3 {
 		r = &reading{done: make(chan struct{})}
 		l.last = r
 		go l.refresh(ctx, r, v, partitions)
 	}
 	l.mu.Unlock()
-	waiting, cancel := context.WithTimeout(ctx, interval)
+	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	select {
 	case <-r.done:

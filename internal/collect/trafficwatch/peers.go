@@ -2,7 +2,6 @@ package trafficwatch
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -16,6 +15,9 @@ import (
 
 const (
 	peerTimeout = 10 * time.Second
+	// peerPatience is how long a peer's request waits for the local broker. It is below peerTimeout, because the peers query the broker
+	// themselves if this sidecar fails, which would multiply the requests to a slow broker.
+	peerPatience = peerTimeout - time.Second
 	// maxCopyPeers limits the peers that a new sidecar asks for baselines, and maxCopyPages the pages that it takes from one.
 	maxCopyPeers = 3
 	maxCopyPages = 100
@@ -28,6 +30,8 @@ const (
 type request struct {
 	After  string `cbor:"1,keyasint,omitempty"`
 	Before int64  `cbor:"2,keyasint,omitempty"`
+	// AsFollower selects the partitions that the broker follows in sync, instead of those that it leads.
+	AsFollower bool `cbor:"3,keyasint,omitempty"`
 }
 
 // Serve responds to a peer's request. It is safe for concurrent use.
@@ -40,9 +44,12 @@ func (w *Watcher) Serve(ctx context.Context, body []byte) ([]byte, error) {
 		return rowvalue.Encode(w.Registry.Page(r.After, r.Before)), nil
 	}
 	v := w.View()
-	read := w.leader(v.NodeID).read(ctx, v, func() []lag.Partition {
-		return partitionsByLeader(v.Image.Topics(), func(id kafka.NodeID) bool { return id == v.NodeID })[v.NodeID]
-	})
+	var read traffic.Watermarks
+	if r.AsFollower {
+		read = w.readFollowed(ctx, v)
+	} else {
+		read = w.readLed(ctx, v, v.NodeID)
+	}
 	return rowvalue.Encode(&read), nil
 }
 
@@ -56,21 +63,23 @@ func (w *Watcher) ask(ctx context.Context, broker kafka.NodeID, r request, respo
 	return rowvalue.Decode(body, response)
 }
 
-// ErrReadBroker is the error of Config.AskPeer for a sidecar that cannot serve this one for a limited time, such as an upgrade.
-var ErrReadBroker = errors.New("the broker must be read directly")
-
-// readPeer returns no watermarks if the peer fails, which status reports. The topics are then not checked, because every sidecar would
-// otherwise query that broker indefinitely.
-func (w *Watcher) readPeer(ctx context.Context, v *pipeline.View, broker kafka.NodeID) (read traffic.Watermarks) {
-	switch err := w.ask(ctx, broker, request{}, &read); {
-	case errors.Is(err, ErrReadBroker):
-		return w.leader(broker).read(ctx, v, func() []lag.Partition {
-			return partitionsByLeader(v.Image.Topics(), func(id kafka.NodeID) bool { return id == broker })[broker]
-		})
-	case err != nil:
-		return traffic.Watermarks{}
+// readPeer returns the high watermarks of the partitions that another sidecar's broker leads. If that sidecar fails, it queries the
+// broker, or reports false if this sidecar can read only its own disk.
+func (w *Watcher) readPeer(ctx context.Context, v *pipeline.View, broker kafka.NodeID) (read traffic.Watermarks, isRead bool) {
+	switch {
+	case w.ask(ctx, broker, request{}, &read) == nil:
+		return read, true
+	case w.ReadsDisk:
+		return traffic.Watermarks{}, false
 	}
-	return read
+	return w.readLed(ctx, v, broker), true
+}
+
+// readLed reads the partitions that a broker leads, outside this process's own share of a round.
+func (w *Watcher) readLed(ctx context.Context, v *pipeline.View, broker kafka.NodeID) traffic.Watermarks {
+	return w.leader(broker).read(ctx, v, peerPatience, func() []lag.Partition {
+		return partitionsByLeader(v.Image.Topics(), func(id kafka.NodeID) bool { return id == broker })[broker]
+	})
 }
 
 // copyBaselines takes the baselines of the first peers, if those have watched for longer. A rolling restart that re-creates the pods

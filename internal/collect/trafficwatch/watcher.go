@@ -1,5 +1,6 @@
 // Package trafficwatch reads the high watermarks of all partitions, and passes them to a traffic.Registry. A standalone process
 // queries every leader. A sidecar reads only its own broker, and fetches the rest from its peers, so each broker has one reader.
+// If a peer is missing, a sidecar queries that peer's broker, or reads the partitions from the disks of their followers.
 //
 // A topic's baseline learns only from a round that read all of its partitions. All sidecars therefore have similar baselines and the
 // same incidents, and a new one copies the baselines from a peer.
@@ -39,9 +40,11 @@ type Config struct {
 	View     func() *pipeline.View
 	Registry *traffic.Registry
 	Rules    func() *grouprules.List
-	// NewReader returns a reader for a broker that this process is responsible for.
+	// NewReader returns a reader for the high watermarks of a broker.
 	NewReader func(kafka.NodeID) logends.Reader
-	// AskPeer sends a request to a broker's sidecar, whose Watcher serves it. It returns ErrReadBroker if NewReader must stand in.
+	// ReadsDisk is set if those readers read the local broker's disk, and cannot query another broker.
+	ReadsDisk bool
+	// AskPeer sends a request to a broker's sidecar, whose Watcher serves it.
 	AskPeer func(ctx context.Context, broker kafka.NodeID, request []byte) ([]byte, error)
 }
 
@@ -51,6 +54,8 @@ type Watcher struct {
 
 	mu      sync.Mutex
 	leaders map[kafka.NodeID]*leader
+	// followed reads the partitions that the local broker follows. It is nil until a sidecar is missing.
+	followed *leader
 }
 
 // New returns a Watcher that has not started.
@@ -92,21 +97,29 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View) {
 		leaders = append(leaders, id)
 	}
 	slices.Sort(leaders)
+	missing := make(map[kafka.NodeID]bool)
 	for some := range slices.Chunk(leaders, maxInFlight) {
 		var requests inflight.Set[kafka.NodeID]
 		for _, id := range some {
 			requests.Start(id, func() func() {
 				var read traffic.Watermarks
+				isRead := true
 				if isOwn(id) {
-					read = w.leader(id).read(ctx, v, func() []lag.Partition { return led[id] })
+					read = w.leader(id).read(ctx, v, intervalFor(v), func() []lag.Partition { return led[id] })
 				} else {
-					read = w.readPeer(ctx, v, id)
+					read, isRead = w.readPeer(ctx, v, id)
+				}
+				if !isRead {
+					return func() { missing[id] = true }
 				}
 				w.Registry.Add(topics, id, &read, time.Now().UnixMilli())
 				return func() {}
 			})
 		}
 		requests.Finish()
+	}
+	if len(missing) > 0 {
+		w.readFromFollowers(ctx, v, missing)
 	}
 	if ctx.Err() != nil {
 		return
@@ -159,7 +172,11 @@ func (w *Watcher) leader(id kafka.NodeID) *leader {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.leaders[id] == nil {
-		w.leaders[id] = &leader{id: id, reader: w.NewReader(id), deniedAt: make(map[string]time.Time)}
+		w.leaders[id] = w.newLeader(id)
 	}
 	return w.leaders[id]
+}
+
+func (w *Watcher) newLeader(id kafka.NodeID) *leader {
+	return &leader{id: id, reader: w.NewReader(id), deniedAt: make(map[string]time.Time)}
 }

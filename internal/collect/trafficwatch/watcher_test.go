@@ -31,7 +31,8 @@ type world struct {
 	tb       testing.TB
 	began    time.Time
 	metadata []string
-	peerErr  error // for a broker without a watcher
+	// readsDisk is as in Config. A broker then stands for its disk.
+	readsDisk bool
 
 	mu        sync.Mutex
 	stoppedAt time.Time
@@ -45,7 +46,6 @@ type world struct {
 
 func newWorld(tb testing.TB, brokers, topics, partitions int) *world {
 	w := &world{tb: tb, began: time.Now(), requests: make(map[kafka.NodeID]int), watchers: make(map[kafka.NodeID]*Watcher)}
-	w.peerErr = errors.New("connection refused")
 	for id := 1; id <= brokers; id++ {
 		w.metadata = append(w.metadata, fmt.Sprintf(`RegisterBrokerRecord {"brokerId":%d,"brokerEpoch":1,"fenced":false}`, id))
 	}
@@ -106,7 +106,7 @@ func (w *world) add(id kafka.NodeID) (*Watcher, *webtest.Cluster) {
 		c.Metadata(rest[:min(len(rest), 5500)]...)
 	}
 	watcher := New(Config{
-		View: c.View, Registry: traffic.NewRegistry(), Rules: func() *grouprules.List { return nil }, AskPeer: w.askPeer,
+		View: c.View, Registry: traffic.NewRegistry(), Rules: func() *grouprules.List { return nil }, AskPeer: w.askPeer, ReadsDisk: w.readsDisk,
 		NewReader: func(id kafka.NodeID) logends.Reader { return logends.NewBroker(id, broker{w, id}) },
 	})
 	w.change(func() { w.watchers[id] = watcher })
@@ -116,7 +116,7 @@ func (w *world) add(id kafka.NodeID) (*Watcher, *webtest.Cluster) {
 func (w *world) askPeer(ctx context.Context, id kafka.NodeID, request []byte) (response []byte, err error) {
 	var peer *Watcher
 	if w.change(func() { peer = w.watchers[id] }); peer == nil {
-		return nil, w.peerErr
+		return nil, errors.New("connection refused")
 	}
 	response, err = peer.Serve(ctx, request)
 	w.change(func() { w.peerBytes += len(response) })
@@ -187,9 +187,10 @@ func TestSidecarOfAllGroupsSharesItsBrokersReading(t *testing.T) {
 	})
 }
 
-func TestMissingPeerIsNoSilence(t *testing.T) {
+func TestUnreadablePartitionIsNoSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 2, 1, 2)
+		w.readsDisk = true
 		first, _ := w.start(1)
 		second, _ := w.add(2)
 		pass(10 * time.Minute)
@@ -207,16 +208,38 @@ func TestMissingPeerIsNoSilence(t *testing.T) {
 	})
 }
 
-func TestSilenceIsSeenDuringAnUpgrade(t *testing.T) {
+func TestBrokerStandsInForItsMissingSidecar(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 2, 1, 2)
-		w.peerErr = ErrReadBroker
 		first, _ := w.start(1)
 		pass(10 * time.Minute)
 		require.Empty(t, problemOf(first))
 		w.change(func() { w.stoppedAt = time.Now() })
 		pass(10 * time.Minute)
 		assert.True(t, first.Registry.Of(firstTopic).IsUnusual)
+	})
+}
+
+func TestFollowersStandInForAMissingSidecar(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 4, 1, 1)
+		w.readsDisk = true
+		for number, replicas := range []string{"[4,2,3]", "[4,1]", "[4,3]"} {
+			w.metadata = append(w.metadata, fmt.Sprintf(`PartitionRecord {"topicId":%q,"partitionId":%d,"replicas":%s,"isr":%[3]s,"leader":4}`,
+				kafka.TopicID{0: 1}, 1+number, replicas))
+		}
+		first, _ := w.start(1)
+		w.add(2)
+		w.add(3)
+		pass(10 * time.Minute)
+		require.Empty(t, problemOf(first))
+		assert.InDelta(t, 4, first.Registry.Of(firstTopic).Rate, 0.1)
+		assert.Empty(t, first.Registry.Notable())
+
+		w.change(func() { w.stoppedAt = time.Now() })
+		pass(10 * time.Minute)
+		assert.True(t, first.Registry.Of(firstTopic).IsUnusual)
+		assert.Zero(t, w.requestsTo(4))
 	})
 }
 

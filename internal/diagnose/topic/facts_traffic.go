@@ -163,7 +163,8 @@ func (d *diagnosis) judgeShift(p *trafficProblem) bool {
 		p.kind = trafficDropped
 		p.cause = d.findWriteCause(p.Status, engine.Period{From: shift.From, Until: shift.Until}, trafficDropped)
 		isFallingSilent := p.Rate == 0 || p.CutUntil != 0
-		return shift.Lasts() || !isFallingSilent && p.cause != nil && p.cause.isRecorded
+		mayBeNormal := p.cause == nil && shift.MayEndBurst(p.WatchedSince, p.Rate)
+		return shift.Lasts() && !mayBeNormal || !isFallingSilent && p.cause != nil && p.cause.isRecorded
 	case baseline.Surged:
 		p.kind = trafficSurged
 	case baseline.Narrowed:

@@ -203,6 +203,29 @@ func TestTrafficDropped(t *testing.T) {
 	})
 }
 
+func TestDropAfterAShortWatch(t *testing.T) {
+	for name, c := range map[string]struct {
+		watched    time.Duration
+		rate       float64
+		records    []string
+		isReported bool
+	}{
+		"it may be the end of a burst": {watched: 7 * time.Minute, rate: 2},
+		"it has fallen to a trickle":   {watched: 7 * time.Minute, rate: 0.5, isReported: true},
+		"a change explains it":         {watched: 7 * time.Minute, rate: 2, records: []string{revokeWrite}, isReported: true},
+		"the earlier rate had lasted":  {watched: 20 * time.Minute, rate: 2, isReported: true},
+	} {
+		cluster := clustertest.New(t)
+		cluster.Metadata(grantWrite, grantRead)
+		cluster.Produce("payments", 10, 10, 10, 10)
+		cluster.Pass(c.watched)
+		later(0, c.records...)(cluster)
+		cluster.Produce("payments", c.rate, c.rate, c.rate, c.rate)
+		cluster.Pass(7 * time.Minute)
+		assert.Equal(t, c.isReported, len(cluster.Outlines(subject.OfTopic("payments"))) > 0, name)
+	}
+}
+
 func TestTrafficSurged(t *testing.T) {
 	clustertest.CheckRule(t, "trafficSurged", clustertest.Cases{
 		"it has grown tenfold": {afterSteadyTraffic(then(writes(100, 100, 100, 100), later(time.Minute))), []string{"warning trafficSurged: topic payments"}},

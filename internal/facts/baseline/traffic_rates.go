@@ -19,6 +19,9 @@ const (
 	minSurge = 10
 	// minWindows is the number of windows that must have been learned before any is unusual.
 	minWindows = 2
+	// settledAfter is how long a topic must have been watched for its rate not to be one burst. It is pauseFactor times as long as the
+	// two windows after which a shift lasts.
+	settledAfter = pauseFactor * 2 * window
 	// spreadPeriod is the time over which a topic's usual number of written partitions is counted. Idle partitions are reported after
 	// two windows, which is pauseFactor times as long.
 	spreadPeriod = 2 * window / pauseFactor
@@ -82,6 +85,12 @@ type Shift struct {
 
 // Lasts reports whether the shift has outlasted a rolling restart of the producers, or a flush of their backlog.
 func (s Shift) Lasts() bool { return s.Windows >= 2 }
+
+// MayEndBurst reports whether a drop to the given rate may be a return to normal, because the topic has been watched only during a
+// burst. A burst is ordinary up to surgeFactor times the normal rate, so a drop by twice that factor is reported regardless.
+func (s Shift) MayEndBurst(watchedSince int64, rate float64) bool {
+	return s.Since-watchedSince < settledAfter && rate >= float64(s.Usual)/(2*surgeFactor)
+}
 
 // level is a rate on a logarithmic scale, with steps of 9% from one message per hour.
 type level = byte

@@ -17,8 +17,12 @@ import (
 
 // This file keeps the answer about a subject from reassuring the reader while another answer or an alert reports a problem with it.
 
-// subjectOf returns the subject under which the finding is reported.
+// subjectOf returns the subject under which the finding is reported. The cluster's answer omits a finding that another one explains, so
+// such a finding counts as reported under the subject of its cause.
 func subjectOf(f *api.RelatedFinding) subject.ID {
+	if f.ExplainedBy != nil && subject.FromAPI(f.Subject) == subject.OfCluster() {
+		return subject.FromAPI(&f.ExplainedBy.Subject)
+	}
 	return cmp.Or(subject.FromAPI(f.Subject), subject.OfGroup(f.Group))
 }
 

@@ -36,3 +36,10 @@ func TestGroupsProblemInTheAnswerAboutAnotherSubject(t *testing.T) {
 		}
 	}
 }
+
+func TestPointerLeadsToAnAnswerThatShowsTheFinding(t *testing.T) {
+	throttle := api.RelatedFinding{Kind: "throttleLeftOver", Severity: "info", Subject: &api.Subject{Kind: "cluster"}}
+	assert.Equal(t, "See kraftside explain --cluster.", pointerTo(&throttle))
+	throttle.ExplainedBy = &api.FindingID{Subject: api.Subject{Kind: "broker", Name: "3"}, Kind: "replicaLagging"}
+	assert.Equal(t, "See kraftside explain --broker 3.", pointerTo(&throttle))
+}

@@ -153,7 +153,8 @@ func (o *Observation) ownClaims() (all []claim) {
 			continue
 		}
 		h := cmp.Or(previous[a.Key], &claimHistory{firstSeen: o.now})
-		if o.histories[a.Key] = h; diagnose.Severity(a.Severity).Compare(h.coveredAs) < 0 {
+		o.histories[a.Key] = h
+		if diagnose.Severity(a.Severity).Compare(h.coveredAs) < 0 {
 			h.coveredAt = time.Time{} // a warning does not stand for a critical alert
 		}
 		due := cmp.Or(a.Since, h.firstSeen).Add(max(o.Config.For, a.MinDuration))

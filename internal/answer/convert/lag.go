@@ -57,7 +57,8 @@ func GroupLag(g *lag.Group) *api.GroupLag {
 
 // SetLag sets the group's lag, including each partition and its owners. l may be nil.
 func SetLag(g *api.Group, l *lag.Group) {
-	if g.Lag = GroupLag(l); l == nil {
+	g.Lag = GroupLag(l)
+	if l == nil {
 		return
 	}
 	owners := ownersOf(g)

@@ -60,7 +60,8 @@ func newOffsetEvent(v *pipeline.View, partition int32, group string, e *groups.O
 		out.Kind, out.Confidence, out.Messages = api.OffsetsSkipped, string(rebalance.Likely), new(e.Distance)
 		words = wording.OffsetsSkipped(group, change)
 	case e.Kind == groups.OffsetsInvalidated:
-		if out.Kind, out.Confidence = api.OffsetsInvalidated, string(rebalance.Likely); e.To < 0 {
+		out.Kind, out.Confidence = api.OffsetsInvalidated, string(rebalance.Likely)
+		if e.To < 0 {
 			out.To = nil
 		}
 		words = wording.OffsetsInvalidated(group, change)

@@ -146,7 +146,8 @@ func otherProblems(lead *api.Finding, others []api.Finding, date shortanswer.Dat
 		problem := diagnose.Kind(f.Kind).Problem()
 		isOtherLoss := incident.IsLoss(problem) != incident.IsLoss(leadProblem)
 		hasOwnCause := causeOf(f) != "" && !lead.Supports(causeOf(f))
-		if f.Severity == string(diagnose.Info) || !isOtherLoss && !hasOwnCause && f.Differential != nil || len(all) == maxAlso {
+		isSymptom := !isOtherLoss && !hasOwnCause && f.Differential != nil
+		if f.Severity == string(diagnose.Info) || isSymptom || len(all) == maxAlso {
 			continue
 		}
 		sentence := what(f, date) + "."

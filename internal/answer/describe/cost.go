@@ -72,7 +72,8 @@ const maxPauses = 3
 
 // costLines returns the lines that describe the cost of a rebalance and its longest pauses.
 func costLines(t *display.Text, r *api.Rebalance) (lines []string) {
-	if r.Cost != nil && len(r.Pauses) == 0 && redeliveryOf(r.Cost) == "" && r.CompletedAt != nil && keepsTopics(r) {
+	hasNoCost := r.Cost != nil && len(r.Pauses) == 0 && redeliveryOf(r.Cost) == ""
+	if hasNoCost && r.CompletedAt != nil && keepsTopics(r) {
 		return []string{"none: nothing was paused"}
 	}
 	indent := ""

@@ -33,7 +33,8 @@ func NewCoverage(changes int64, since map[int32]int64) *api.Coverage {
 		c.Partitions = append(c.Partitions, api.PartitionCoverage{Partition: number, Since: api.TimeOf(since[number])})
 		latest = max(latest, since[number])
 	}
-	if c.RebalancesSince = api.TimeOf(latest); len(since) == 0 {
+	c.RebalancesSince = api.TimeOf(latest)
+	if len(since) == 0 {
 		c.RebalancesSince = c.ChangesSince // no partition is known to have existed since then
 	}
 	return c

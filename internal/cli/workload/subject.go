@@ -58,7 +58,7 @@ func symptomOf(f *api.Finding) rootcause.Symptom {
 	if f.Differential != nil {
 		return rootcause.Symptom(f.Differential.Symptom)
 	} else if kind := diagnose.Kind(f.Kind); f.Severity == "info" && kind.MayBeIntended() {
-		return kind.Symptom()
+		return kind.UnexplainedSymptom()
 	}
 	return ""
 }

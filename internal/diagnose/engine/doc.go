@@ -4,7 +4,7 @@
 // rule. Everything else follows from what it declares:
 //
 //   - It runs only if all inputs that it Needs are available. Missing or incomplete inputs are reported as not checked.
-//   - Its findings remove those of the rules that it Supersedes. Rule says which finding then leads.
+//   - Its findings remove the findings of the rules that it Supersedes. Rule says which finding then leads.
 //   - Polled data makes its findings at most likely.
 //   - Findings with the same Problem share an incident. A rule that LooksBack also runs for past times.
 //   - A rule with a Symptom gets an inquiry into its cause: see package infer.

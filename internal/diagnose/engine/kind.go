@@ -60,8 +60,8 @@ func (k Kind) MayBeIntended() bool {
 	return k == "noConsumers" || k == "stuck" || k == "rebalanceWaiting"
 }
 
-// Symptom returns the effect that findings of this kind report, or "" if they name their own cause.
-func (k Kind) Symptom() rootcause.Symptom {
+// UnexplainedSymptom returns the Rule.Symptom of this kind, or "" if its findings name their own cause.
+func (k Kind) UnexplainedSymptom() rootcause.Symptom {
 	if r := defined[k]; r != nil && !r.NamesCause {
 		return r.Symptom
 	}

@@ -14,7 +14,7 @@ import (
 // PodsMayExplain reports whether the pods could give a finding a cause. Its cause, which may be "", must then be unknown, or say no more
 // than that a process has stopped.
 func PodsMayExplain(k engine.Kind, cause string, place rootcause.Place) bool {
-	if symptom := k.Symptom(); symptom == "" || symptom == repeating || symptom == skipping {
+	if symptom := k.UnexplainedSymptom(); symptom == "" || symptom == repeating || symptom == skipping {
 		return false
 	}
 	isVague := cause == "" || slices.ContainsFunc(catalog, func(h hypothesis) bool { return h.Name == cause && h.IsVague })

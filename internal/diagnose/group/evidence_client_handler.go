@@ -22,12 +22,16 @@ var handlerErrors = []clientfacts.Kind{clientfacts.DependencyFailed, clientfacts
 // committed one counts only if it recurs, because the application may have skipped that message.
 func (q *inquiry) failureAtOffset(kinds ...clientfacts.Kind) (_ clientEvent, found bool) {
 	for _, e := range q.clientEvents(kinds...) {
-		if e.named == nil || e.Offset < max(e.named.Committed, 0) || e.Since > 0 && !q.isSinceOnset(e) && !q.IsOnsetRough {
+		if e.named == nil || e.Offset < max(e.named.Committed, 0) {
+			continue
+		}
+		if e.Since > 0 && !q.isSinceOnset(e) && !q.IsOnsetRough {
 			continue
 		}
 		endsConsumer := e.IsCrash || e.Kind == clientfacts.DeserializerFailed && q.Symptom == cannotJoin
-		if isOnce := e.Kind != clientfacts.Seek && e.IsFinal && (e.Offset == e.named.Committed || endsConsumer); isOnce || e.Repeats &&
-			(e.Count > 2 || e.Kind != clientfacts.Seek) {
+		isFinal := e.Kind != clientfacts.Seek && e.IsFinal && (e.Offset == e.named.Committed || endsConsumer)
+		recurs := e.Repeats && (e.Count > 2 || e.Kind != clientfacts.Seek)
+		if isFinal || recurs {
 			return e, true
 		}
 	}

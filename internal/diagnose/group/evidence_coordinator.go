@@ -220,7 +220,8 @@ func (q *inquiry) stopsWithNeighbors() fact {
 	}
 	hosts := engine.Distinct(companions, func(s stop) string { return s.host })
 	mayBeOneHost := len(hosts) == 1 && !q.surroundings.neighbors().workingHosts[hosts[0]]
-	if own.isPartial || !othersWork || othersStop || mayBeOneHost || q.Ask(leftWhileCaughtUp).Is == infer.True {
+	followsCoordinator := !own.isPartial && othersWork && !othersStop
+	if !followsCoordinator || mayBeOneHost || q.Ask(leftWhileCaughtUp).Is == infer.True {
 		return infer.Hinted(evidence)
 	}
 	return infer.Recorded(fmt.Sprintf("its coordinator, broker %d, is unreachable for clients or has stopped serving groups", q.Coordinator), evidence).

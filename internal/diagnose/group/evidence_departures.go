@@ -105,9 +105,9 @@ var evictEachOther = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact
 	isOneClient := engine.Every(all, func(d departure.Departure) bool { return departure.Client(d.Member) == departure.Client(all[0].Member) })
 	// The coordinator applies the longest timeout of all members.
 	waitsLonger := slices.ContainsFunc(q.Members, func(m *groups.Member) bool { return m.RebalanceTimeoutMs >= classicHeartbeat })
-	if len(all) < crashLoopDepartures || !engine.Every(all, cannotRejoinInTime) || isOneClient || waitsLonger || q.Symptom == cannotJoin {
-		return infer.HintedIf(engine.Every(all, cannotRejoinInTime) && !waitsLonger,
-			"The rebalance timeout is shorter than the default heartbeat interval.")
+	isTooShort := engine.Every(all, cannotRejoinInTime) && !waitsLonger
+	if !isTooShort || len(all) < crashLoopDepartures || isOneClient || q.Symptom == cannotJoin {
+		return infer.HintedIf(isTooShort, "The rebalance timeout is shorter than the default heartbeat interval.")
 	}
 	return infer.Recorded("its rebalance timeout of "+humanize.Millis(all[0].RebalanceTimeout)+" is too short for the members to rejoin",
 		"Members learn of a rebalance with their next heartbeat, so each join evicts the others.")

@@ -75,7 +75,8 @@ var beganWithOwners = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fac
 	isNew := func(m *groups.Member) bool {
 		at := q.joinedAt(m.ID)
 		hasAdvanced := slices.ContainsFunc(q.affected, func(p partition) bool { return p.CommittedAt > at+engine.MinGrace })
-		return q.Onset.Has(at) && (q.Symptom == slow && q.Ask(consumptionFell).Is == infer.True || q.Symptom == stalled && !hasAdvanced)
+		neverAdvanced := q.Symptom == stalled && !hasAdvanced
+		return q.Onset.Has(at) && (neverAdvanced || q.Symptom == slow && q.Ask(consumptionFell).Is == infer.True)
 	}
 	if !hadMembers || !engine.Every(ownersOf(q.affected), isNew) {
 		return fact{}

@@ -42,7 +42,10 @@ func (d *diagnosis) isRelevant(e *groups.OffsetEvent) bool {
 	_, exists := d.Topics.ByName(e.Topic)
 	mayExist := exists || d.NoMetadata && e.Kind != groups.OffsetsRemoved
 	isActive := len(d.Members) > 0 || d.Now-d.lastCommit() <= eventWindow // it must be stopped to restore its offsets
-	return mayExist && d.subscribes(e.Topic) && (d.Now-d.tookEffect(e) <= eventWindow || isActive && d.replayOf(e).isFarBehind)
+	if !mayExist || !d.subscribes(e.Topic) {
+		return false
+	}
+	return d.Now-d.tookEffect(e) <= eventWindow || isActive && d.replayOf(e).isFarBehind
 }
 
 // quietPeriod is how long irregular commits must be absent before they count as ended. Package groups begins a new event after

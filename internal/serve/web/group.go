@@ -118,7 +118,8 @@ func groupPartition(v *pipeline.View, group string) pipeline.Partition {
 // noGroup returns the error for a group that current data does not have. Polls omit the groups that ACLs hide.
 func noGroup(v *pipeline.View, id string) *failure {
 	f := fail(http.StatusNotFound, codeNotFound, "no group %.300q", id)
-	if f.details = describe.MissingGroupDetails(v, id); v.Assignment.Polled {
+	f.details = describe.MissingGroupDetails(v, id)
+	if v.Assignment.Polled {
 		f.message += " that kraftside may describe"
 	}
 	return f

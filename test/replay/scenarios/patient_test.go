@@ -112,7 +112,8 @@ func (p *patient) told(term string, phrases ...string) (found printed) {
 			isCheck := d != nil && (d.Cause == nil || len(d.Candidates) > 0 && f.FullRemedy() == d.Candidates[0].Confirm)
 			lacksPhrase := slices.ContainsFunc(phrases, func(phrase string) bool { return !strings.Contains(f.FullRemedy(), phrase) })
 			hasFix := f.FullRemedy() != "" && (!isCheck || !lacksPhrase)
-			if seen = append(seen, f.Summary, f.PlaceEvidence, f.FullRemedy()); slices.Contains(termsOf(&f), term) && hasFix {
+			seen = append(seen, f.Summary, f.PlaceEvidence, f.FullRemedy())
+			if slices.Contains(termsOf(&f), term) && hasFix {
 				found = printed{p, f.Summary + ". " + f.Evidence, f.FullRemedy()}
 				return nil
 			}

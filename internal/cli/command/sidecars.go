@@ -41,7 +41,7 @@ func (s *sidecarFlags) addFlags(c *cobra.Command) {
 	for name, variable := range config.ClientVariables {
 		f.Lookup(name).Usage += " (" + variable + ")"
 	}
-	_ = c.RegisterFlagCompletionFunc("target", targetNames) // the flag exists
+	setCompletion(c.Flag("target"), targetNames)
 }
 
 func addServerFlags(f *pflag.FlagSet, t *target.Target, servers []string) {

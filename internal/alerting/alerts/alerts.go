@@ -71,6 +71,8 @@ type Observation struct {
 	outages          outages
 	firingKinds      map[groupProblem]string // the kind of each firing alert about a finding
 	sharedCauses     map[notify.Key]string   // see rootcause.Candidate.SharedID
+	onsets           map[notify.Key]onset
+	bystanders       []claim // see countBystander
 	notices          map[groupProblem]notice
 	mergedInto       map[notify.Key]string // the group whose alert stands for a withheld alert
 	hosts            map[string]bool       // see isInUse
@@ -115,6 +117,7 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 	o.previouslyConfirmed, r.confirmedByOwner = r.confirmedByOwner, make(map[notify.Key]time.Time)
 	o.firingKinds, o.sharedCauses = make(map[groupProblem]string), make(map[notify.Key]string)
 	o.notices, o.mergedInto = make(map[groupProblem]notice), make(map[notify.Key]string)
+	o.onsets = make(map[notify.Key]onset)
 	o.takeOver(ctx)
 	if found := o.clusterAlerts(); len(found) > 0 && o.reportsCluster(ctx) {
 		o.Active = found

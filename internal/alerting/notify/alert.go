@@ -21,6 +21,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // Class is the category of an alert, and its alertname label in Alertmanager.
@@ -63,6 +64,8 @@ type Alert struct {
 	Brokers []kafka.NodeID `json:"brokers,omitempty"`
 	// Others holds the end of Summary, after a space, that names further groups, as of when there last were any.
 	Others string `json:"others,omitempty"`
+	// Cohort is set if the alert has stood for many groups whose problems began together. It is the largest that the cohort has been.
+	Cohort *api.Cohort `json:"cohort,omitempty"`
 	// Outcome says why the incident ended. A status function sets it together with Ended, and may then also replace the text.
 	Outcome string `json:"outcome,omitempty"`
 	// Labels holds the labels that rules give the group or the topic. It is shared and must not be modified.

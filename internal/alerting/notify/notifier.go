@@ -278,6 +278,9 @@ func (i *firingAlert) observe(a Alert) (escalated bool) {
 	a.Since, a.Episode = i.Since, i.Episode
 	a.Labels, a.SentKinds = i.Labels, i.SentKinds // they are part of an alert's identity in Alertmanager
 	a.Others = cmp.Or(a.Others, i.Others)
+	if i.Cohort != nil && (a.Cohort == nil || a.Cohort.Groups < i.Cohort.Groups) {
+		a.Cohort = i.Cohort
+	}
 	i.Alert = a
 	if escalated = rank(a.Severity) > rank(i.severity()); escalated {
 		i.escalate(a.Severity, kind)

@@ -65,7 +65,8 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 	for i := range shown {
 		f := &shown[i].Finding
 		sharesCause := func(g api.GroupFinding) bool {
-			return f.SharedCause() != "" && g.SharedCause() == f.SharedCause() && g.Severity == f.Severity
+			isAlike := f.SharedCause() != "" && g.SharedCause() == f.SharedCause() && g.Severity == f.Severity
+			return isAlike && g.Cohort == nil && shown[i].Cohort == nil
 		}
 		if slices.ContainsFunc(shown[:i], sharesCause) {
 			continue
@@ -74,7 +75,12 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 		if len(shown[i].Labels) > 0 {
 			text += " " + t.Dim("["+labelsText(shown[i].Labels)+"]")
 		}
-		rows = append(rows, []string{bySeverity(t, humanize.Name(f.Severity), f), text})
+		severity := bySeverity(t, humanize.Name(f.Severity), f)
+		if c := shown[i].Cohort; c != nil {
+			rows = append(rows, []string{severity, humanize.Escape(c.Summary) + " For example:"}, []string{"", text})
+		} else {
+			rows = append(rows, []string{severity, text})
+		}
 		if why := describe.WhyNotSent(f); why != "" {
 			rows = append(rows, []string{"", "not sent: " + why})
 		}
@@ -89,8 +95,10 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 		}
 	}
 	t.Fit("  ", rows)
-	if all.Count > len(shown) {
+	if represented, _ := merge.Represented(shown); all.Count > represented {
 		t.Printf("  %s\n", unlistedText(all, len(shown)))
+	} else if represented > len(shown) {
+		t.Printf("  to list them, run kraftside groups --severity critical,warning\n")
 	}
 	return slices.Concat(shown, explained)
 }
@@ -135,7 +143,8 @@ func (a *Status) ignored(t *display.Text) {
 // unlistedText counts the groups that need attention after the first listed ones, and says how to list them.
 func unlistedText(a *api.Attention, listed int) string {
 	critical, warning := merge.Unlisted(a, listed)
-	more := a.Count - listed
+	represented, _ := merge.Represented(a.Groups[:listed])
+	more := a.Count - represented
 	var counts, severities []string
 	if critical > 0 {
 		counts = append(counts, fmt.Sprintf("%d critical", critical))

@@ -52,6 +52,9 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
 	}
 	out.NotCurrent = roles.relevant(out.NotCurrent)
 	if !isLocal(r) {
+		if out.Attention != nil {
+			out.Attention.Onsets = nil
+		}
 		describe.AddDocuments(out, humanize.Clock{Now: s.o.Now()})
 	}
 	writeJSON(w, http.StatusOK, out)

@@ -74,6 +74,7 @@ export interface Attention {
   warning?: number;
   explained?: number;
   groups: Array<GroupFinding>;
+  onsets?: Array<Cohort>;
 }
 
 export interface Baseline {
@@ -215,6 +216,16 @@ export interface Client {
   clientId: string;
   clientHost: string;
   rebalanceTimeoutMs?: number;
+}
+
+export interface Cohort {
+  from: string;
+  until: string;
+  isBound?: boolean;
+  groups: number;
+  critical?: number;
+  stalled?: number;
+  summary?: string;
 }
 
 export interface Comparison {
@@ -474,6 +485,7 @@ export interface GroupFinding {
   labels?: Record<string, string>;
   lagMessages?: number;
   lagIsGrowing?: boolean;
+  cohort?: Cohort;
   kind: string;
   subject?: Subject;
   explainedBy?: FindingID;
@@ -619,6 +631,8 @@ export interface Incident {
   impact: IncidentImpact;
   reconstructed?: boolean;
   alertKind?: string;
+  cohort?: Cohort;
+  abridged?: boolean;
 }
 
 export interface IncidentImpact {

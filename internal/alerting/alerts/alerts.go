@@ -29,6 +29,8 @@ type Rules struct {
 	UIURL string
 	// IsOnKubernetes is set if this process runs in a pod.
 	IsOnKubernetes bool
+	// LacksClusterID is set while neither a broker, a log directory nor the store has provided the cluster's ID.
+	LacksClusterID bool
 	// Started is the time before which rebalances are not reported.
 	Started time.Time
 	// Checker returns a checker for a view.
@@ -120,7 +122,7 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 	o.onsets = make(map[notify.Key]onset)
 	o.takeOver(ctx)
 	if found := o.clusterAlerts(); len(found) > 0 && o.reportsCluster(ctx) {
-		o.Active = found
+		o.Active = o.keepClusterLabels(found)
 	}
 	o.resolveOrphans(ctx)
 	for _, key := range r.Sender.Firing() {
@@ -146,6 +148,10 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 // Status says what became of a firing alert that is not in Active. It may query a peer, until ctx is done.
 func (o *Observation) Status(ctx context.Context, a *notify.Alert) notify.Status {
 	switch {
+	case a.Class == notify.Cluster && a.PrecedesClusterID:
+		return o.earlyAlertStatus(ctx, a)
+	case a.Cluster != o.cluster && o.LacksClusterID:
+		return notify.Unknown
 	case a.Cluster != o.cluster:
 		return notify.Transferred
 	case a.Class == notify.Cluster:

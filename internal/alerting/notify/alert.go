@@ -50,6 +50,8 @@ type Key struct {
 // Alert describes a problem as it was last observed. It is stored as JSON.
 type Alert struct {
 	Key
+	// PrecedesClusterID is set if the alert fired before the instance knew the cluster's ID, so that Cluster may be an address.
+	PrecedesClusterID bool `json:"precedesClusterId,omitempty"`
 	// Episode is the ID of the first rebalance of a Pause.
 	Episode string `json:"episode,omitempty"`
 	// Incident is the ID of the incident that the alert follows, if it has one.

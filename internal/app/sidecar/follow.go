@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/platform/supervisor"
@@ -67,6 +68,8 @@ type follower struct {
 	Following
 	log     *slog.Logger
 	problem atomic.Pointer[api.Reason] // problem with the latest configuration, or nil
+	// notifier lets each sidecar continue the alerts of the previous one, even if the store's disk is full.
+	notifier atomic.Pointer[notify.Notifier]
 
 	// fingerprint belongs to the configuration in loaded. Computing it costs as much as loading.
 	loaded      *config.Config
@@ -188,7 +191,7 @@ func (w *follower) reasons() []api.Reason {
 // configuration's fingerprint. An error means that the sidecar could not start.
 func (w *follower) run(ctx context.Context, s *Sidecar, fingerprint string) (next *Sidecar, nextFingerprint string, err error) {
 	w.problem.Store(nil)
-	w.log, s.extraReasons, s.follows = s.log, w.reasons, true
+	w.log, s.extraReasons, s.follows, s.notifier = s.log, w.reasons, true, &w.notifier
 	inner, stop := context.WithCancel(ctx)
 	defer stop()
 	ended := make(chan error, 1)

@@ -5,10 +5,12 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/alerts"
 	"github.com/kraftside/kraftside/internal/alerting/notify"
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/platform/pause"
@@ -21,6 +23,7 @@ func (s *Sidecar) notifies() bool { return s.config.Notify.Enabled() && !s.isOne
 func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 	o := notify.Options{
 		Config: &s.config.Notify, Version: s.version, Dir: s.config.Store.Dir, Log: s.log, Count: s.meter.OnNotifications,
+		Previous: s.notifier.Load(),
 	}
 	if s.config.Network != nil {
 		o.Transport = &http.Transport{DialContext: s.config.Network.DialContext, DisableKeepAlives: true}
@@ -42,13 +45,13 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 }
 
 func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
+	defer n.Flush()
 	var remaining time.Duration // until the groups are diagnosed again
 	for pause.For(ctx, minDiagnosisInterval) == nil {
 		remaining -= minDiagnosisInterval
-		cluster := cmp.Or(s.config.ClusterName, s.ClusterID())
-		if cluster == "" {
-			continue // the labels would change once the ID is known
-		}
+		id := s.ClusterID()
+		cluster := clusterLabel(s.config, id)
+		rules.LacksClusterID = id == ""
 		v := s.server.handler.OwnedView()
 		// Many lagging groups slow the evaluation down, which must not delay the page for a broker.
 		if isDue := remaining < minDiagnosisInterval/2; !isDue && !rules.HasUnsentOutage(ctx, v, cluster, time.Now()) {
@@ -62,6 +65,11 @@ func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *no
 		o.Publish(&s.notices)
 		remaining = s.diagnosisInterval(o.Unsteady, 1)
 	}
+}
+
+// clusterLabel returns the value of the alerts' cluster label. id is the cluster's ID, or "" if that is not known.
+func clusterLabel(c *config.Config, id string) string {
+	return cmp.Or(slices.Concat([]string{c.ClusterName, id}, c.Kafka.Bootstrap, c.Metadata.Controllers, []string{"unknown"})...)
 }
 
 // alertRecords implements web.Options.AlertRecords.

@@ -103,8 +103,8 @@ type Sidecar struct {
 	hasAnswered  atomic.Bool         // Look has returned
 	claims       alerts.Claims
 	notices      alerts.Notices
-	notifier     atomic.Pointer[notify.Notifier] // nil without notifications
-	statusRead   atomic.Bool                     // see readConnectStatus
+	notifier     *atomic.Pointer[notify.Notifier] // the latest one, also of a predecessor in this process; holds nil without notifications
+	statusRead   atomic.Bool                      // see readConnectStatus
 	wrongNodeID  atomic.Pointer[api.Reason]
 	locateErr    error // why the log directory was not found at startup, or nil
 
@@ -165,6 +165,7 @@ func (s *Sidecar) run(ctx context.Context) error {
 		}
 		again.extraReasons, again.follows, again.reopened = s.extraReasons, s.follows, errors.Is(ended, errReadable)
 		again.rules = s.rules // s.config has the rules from startup
+		again.notifier = s.notifier
 		s = again
 	}
 }
@@ -190,6 +191,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 		config: c, version: version, log: log, rebuilt: make(chan struct{}, 1), readable: make(chan struct{}, 1),
 		identified: make(chan struct{}), configsAsked: make(chan struct{}), events: web.NewEvents(),
 		backfilled: make(chan struct{}), sourcesChosen: make(chan struct{}), guard: fault.NewGuard(log),
+		notifier: new(atomic.Pointer[notify.Notifier]),
 	}
 	s.rules, s.loadOrder = newLiveRules(c), loadorder.New(nil)
 	s.source.Store(new(string))

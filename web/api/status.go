@@ -14,6 +14,8 @@ type Status struct {
 	Ready bool `json:"ready"`
 	// Reasons lists why the instance is not ready.
 	Reasons []Reason `json:"reasons,omitempty"`
+	// NoReceiver is true if the instance runs continuously without a receiver for notifications, so that it pages nobody.
+	NoReceiver bool `json:"noReceiver,omitempty"`
 	// Access describes what the cluster lets the instance read. It is absent if both logs are configured as sources, and
 	// until a broker has responded.
 	Access *Access `json:"access,omitempty"`

@@ -180,6 +180,20 @@ func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
 	n.wakeSenders()
 }
 
+// ResolveNow resolves the firing alert with a's key, if there is one, and gives it a's text. Unlike Update, it does not wait for the
+// problem to return. It must be called from the goroutine that calls Update.
+func (n *Notifier) ResolveNow(a Alert) {
+	n.mu.Lock()
+	if i := n.firing[a.Key]; i != nil {
+		i.observe(a)
+		n.resolve(i, time.Now())
+		delete(n.firing, a.Key)
+	}
+	n.mu.Unlock()
+	n.save()
+	n.wakeSenders()
+}
+
 func (n *Notifier) wakeSenders() {
 	for _, o := range n.outputs {
 		select {

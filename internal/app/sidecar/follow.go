@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"reflect"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -42,9 +43,17 @@ type Following struct {
 func Follow(ctx context.Context, f Following) {
 	f.Every = cmp.Or(f.Every, 5*time.Second)
 	w := &follower{Following: f, log: f.Log(config.Default())}
-	if role, state := supervisor.Current(); role == supervisor.Standby {
+	switch role, state := supervisor.Current(); role {
+	case supervisor.Standby:
 		w.standBy(ctx, state)
 		return
+	case supervisor.Worker:
+		c := f.Partial()
+		if alert := openWorkerAlert(c, &state, f.Version, f.Log(c)); alert != nil {
+			var alerting sync.WaitGroup
+			defer alerting.Wait()
+			alerting.Go(func() { alert.runInWorker(ctx, &state) })
+		}
 	}
 	for ctx.Err() == nil {
 		s, fingerprint, err := w.prepare("")

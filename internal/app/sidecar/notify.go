@@ -19,14 +19,13 @@ import (
 
 func (s *Sidecar) notifies() bool { return s.config.Notify.Enabled() && !s.isOneShot() }
 
+func (s *Sidecar) lacksReceiver() bool { return !s.config.Notify.Enabled() && !s.isOneShot() }
+
 // notifyTasks returns the loops that evaluate and deliver alerts. They only read views, so they cannot delay the pipeline.
 func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 	o := notify.Options{
 		Config: &s.config.Notify, Version: s.version, Dir: s.config.Store.Dir, Log: s.log, Count: s.meter.OnNotifications,
-		Previous: s.notifier.Load(),
-	}
-	if s.config.Network != nil {
-		o.Transport = &http.Transport{DialContext: s.config.Network.DialContext, DisableKeepAlives: true}
+		Previous: s.notifier.Load(), Transport: simulatedTransport(s.config),
 	}
 	n := notify.New(o)
 	s.notifier.Store(n)
@@ -42,6 +41,14 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 		tasks["the "+name+" sender"] = send
 	}
 	return tasks
+}
+
+// simulatedTransport returns the transport for notifications on a simulated network, and otherwise nil.
+func simulatedTransport(c *config.Config) http.RoundTripper {
+	if c.Network == nil {
+		return nil
+	}
+	return &http.Transport{DialContext: c.Network.DialContext, DisableKeepAlives: true}
 }
 
 func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {

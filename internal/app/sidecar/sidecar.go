@@ -137,6 +137,9 @@ func (s *Sidecar) run(ctx context.Context) error {
 		s.log.Info("starting kraftside", "version", s.version, "ui", localURL(&s.config.HTTP))
 		s.log.Debug("using this configuration", "configuration", effective)
 	}
+	if s.lacksReceiver() {
+		s.log.Warn("no receiver is configured, so nobody is paged", "remedy", "see kraftside help notifications")
+	}
 	if k := &s.config.Kafka; len(k.IgnoredProperties) > 0 {
 		s.log.Info("ignoring client properties", "file", k.CommandConfig, "properties", k.IgnoredProperties)
 	}

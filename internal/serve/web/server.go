@@ -127,6 +127,8 @@ type Options struct {
 	Events *Events
 	// Notifies is true if the sidecar sends notifications. See Server.ReportsCluster.
 	Notifies bool
+	// NoReceiver is true if the sidecar would send notifications, but has no receiver.
+	NoReceiver bool
 	// Metrics serves /metrics. It is nil if there are no metrics.
 	Metrics http.Handler
 

@@ -94,6 +94,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		Attention:      convert.Attention(v, checker),
 		RecentChanges:  convert.RecentChanges(v),
 		Version:        s.o.Version,
+		NoReceiver:     s.o.NoReceiver,
 	}
 	if a := out.Attention; a != nil {
 		for i := range a.Groups {

@@ -1319,6 +1319,7 @@ export interface Status {
   nodeId: number | null;
   ready: boolean;
   reasons?: Array<Reason>;
+  noReceiver?: boolean;
   access?: Access;
   metadata: MetadataStatus;
   groups: GroupsStatus;

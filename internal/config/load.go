@@ -82,6 +82,9 @@ func (c *Config) Readable() error {
 		}
 		seen[name] = true
 		f, err := os.Open(path)
+		if s.key == "http.token-file" && errors.Is(err, os.ErrNotExist) {
+			continue // the server starts without it, and warns until it appears
+		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 			continue

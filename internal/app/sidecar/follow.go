@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
 	"reflect"
 	"sync"
@@ -27,8 +26,8 @@ type Following struct {
 	Load func() (*config.Config, error)
 	// Listen is the address on which /healthz and /readyz are served while there is no working configuration.
 	Listen string
-	// Partial returns the valid settings of a configuration that may be invalid. Only the children of the supervisor of
-	// `run --follow-config` call it.
+	// Partial returns the valid settings of a configuration that may be invalid. It may be nil, except in the children
+	// of the supervisor of `run --follow-config`.
 	Partial func() *config.Config
 	// Every is how often the configuration is reloaded. The default is 5 s.
 	Every   time.Duration
@@ -260,14 +259,15 @@ func (w *follower) await(ctx context.Context, failed string) {
 func (w *follower) serve(ctx context.Context) {
 	(&listening{}).run(ctx, w.Listen, w.log, "listening", "HTTP server failed",
 		func(ctx context.Context, l net.Listener) error {
-			s := &http.Server{
-				Handler: web.NotReady(w.reasons), ReadHeaderTimeout: w.Every,
-				ErrorLog: slog.NewLogLogger(w.log.Handler(), slog.LevelWarn),
+			defer l.Close()
+			o := web.Options{Reasons: w.reasons, Log: w.log}
+			if w.Partial != nil {
+				o.Access.TokenFile = w.Partial().HTTP.TokenFile // so that peers can report the reason
 			}
-			defer context.AfterFunc(ctx, func() { _ = s.Close() })() // the result is irrelevant
-			if err := s.Serve(l); ctx.Err() == nil {
+			server, err := web.NewStandby(o)
+			if err != nil {
 				return err
 			}
-			return nil
+			return server.Serve(ctx, l)
 		})
 }

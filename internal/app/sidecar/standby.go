@@ -39,7 +39,8 @@ func (w *follower) standBy(ctx context.Context, state supervisor.State) {
 				return err
 			}
 			server, err := web.NewStandby(web.Options{
-				Access: web.Access{TLS: tlsFiles(&c.HTTP)}, Reasons: reason, Metrics: meter.Handler(), Log: log,
+				Access:  web.Access{TLS: tlsFiles(&c.HTTP), TokenFile: c.HTTP.TokenFile},
+				Reasons: reason, Metrics: meter.Handler(), Log: log,
 			})
 			if err != nil {
 				return err

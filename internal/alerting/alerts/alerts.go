@@ -76,7 +76,7 @@ type Observation struct {
 	onsets           map[notify.Key]onset
 	bystanders       []claim // see countBystander
 	notices          map[groupProblem]notice
-	mergedInto       map[notify.Key]string // the group whose alert stands for a withheld alert
+	mergedInto       map[notify.Key]string // the printed subject of the alert that stands for a withheld alert
 	hosts            map[string]bool       // see isInUse
 	fetchedClaims    []claim               // nil until peerClaims has queried the peers
 	include, exclude *regexp.Regexp        // nil if not set

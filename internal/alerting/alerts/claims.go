@@ -32,7 +32,8 @@ type claim struct {
 	Group, Kind, Severity string
 	// Audience identifies the cluster and the labels. Alerts with other labels may be routed to another team.
 	Audience string
-	// Cause is a rootcause.Candidate.SharedID, Exit the last departure of members, and Onset the start of the problem. At least one is set.
+	// Cause is a rootcause.Candidate.SharedID, Exit the last departure of members, and Onset the start of the problem. At least one is set,
+	// unless a firing alert names the group.
 	Cause string     `json:",omitempty"`
 	Exit  *exit      `json:",omitempty"`
 	Onset api.Cohort `json:",omitzero"`

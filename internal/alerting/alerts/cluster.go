@@ -102,6 +102,9 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 	}
 	if affected := wording.AffectedGroups(s.Groups, s.MoreGroups); affected != "" {
 		a.Others = " " + affected
+		if a.Topic == "" { // a silent topic does not stop its consumers
+			a.Named, a.NamedAt = s.Groups, o.now
+		}
 	}
 	if s.ExplainedBy == nil {
 		o.continueOutage(&a)

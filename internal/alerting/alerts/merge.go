@@ -21,10 +21,10 @@ const claimNotice = 10 * time.Second
 // claimHistory is what the observations so far have shown about one alert.
 type claimHistory struct {
 	firstSeen time.Time
-	// coveredAt is when another group's firing alert last stood for it, and coveredAs the severity of that alert.
+	// coveredAt is when another firing alert last stood for it, and coveredAs the severity of that alert.
 	coveredAt time.Time
 	coveredAs diagnose.Severity
-	coveredBy string // that group
+	coveredBy string // the subject of that alert, as it is printed
 	isChosen  bool   // see claim.IsChosen
 }
 
@@ -46,13 +46,13 @@ func (o *Observation) merge(ctx context.Context) {
 	var outlived []notify.Alert
 	for _, set := range claimSets(all) {
 		lead := set[0]
-		if hasOthers := nameOthers(set); lead.isOutlived && hasOthers {
+		if hasOthers := nameOthers(set, o.now); lead.isOutlived && hasOthers {
 			outlived = append(outlived, *lead.alert)
 		}
 		for _, c := range set {
 			if c.alert != nil && !c.Firing {
 				if withheld[c.alert.Key] = o.withholds(c, lead); withheld[c.alert.Key] {
-					o.mergedInto[c.alert.Key] = cmp.Or(o.histories[c.alert.Key].coveredBy, lead.Group)
+					o.mergedInto[c.alert.Key] = cmp.Or(o.histories[c.alert.Key].coveredBy, humanize.Name(lead.Group))
 				}
 			}
 		}
@@ -116,6 +116,7 @@ func (o *Observation) ownClaims() (all []claim) {
 		firing[key] = true
 	}
 	o.histories = make(map[notify.Key]*claimHistory)
+	naming := o.namingAlerts()
 	for i := range o.Active {
 		a := &o.Active[i]
 		c := claim{
@@ -123,7 +124,8 @@ func (o *Observation) ownClaims() (all []claim) {
 			Cause: o.sharedCauses[a.Key], Exit: o.exitBehind(a), Onset: o.onsets[a.Key].Cohort, IsAbridged: o.onsets[a.Key].isAbridged,
 			Firing: firing[a.Key], alert: a,
 		}
-		if c.Cause == "" && c.Exit == nil && c.Onset.Groups == 0 {
+		namedBy := o.findNaming(naming[a.Group], a)
+		if c.Cause == "" && c.Exit == nil && c.Onset.Groups == 0 && namedBy == nil {
 			continue
 		}
 		if c.Firing {
@@ -133,6 +135,9 @@ func (o *Observation) ownClaims() (all []claim) {
 		o.histories[a.Key] = h
 		if diagnose.Severity(a.Severity).Compare(h.coveredAs) < 0 {
 			h.coveredAt = time.Time{} // a warning does not stand for a critical alert
+		}
+		if namedBy != nil && !c.Firing {
+			h.coveredAt, h.coveredAs, h.coveredBy = o.now, diagnose.Severity(namedBy.Severity), subjectOf(namedBy)
 		}
 		due := cmp.Or(a.Since, h.firstSeen).Add(max(o.Config.For, a.MinDuration))
 		if o.Config.AllowsPending(a.Pending) {
@@ -155,7 +160,7 @@ func (o *Observation) withholds(c, lead *claim) bool {
 	h := o.histories[c.alert.Key]
 	h.isChosen = c == lead && c.Due && c.cohort != nil
 	if c != lead && lead.Firing {
-		h.coveredAt, h.coveredAs, h.coveredBy = o.now, diagnose.Severity(lead.Severity), lead.Group
+		h.coveredAt, h.coveredAs, h.coveredBy = o.now, diagnose.Severity(lead.Severity), humanize.Name(lead.Group)
 	}
 	// An alert for a pause fires immediately, which would leave no time to learn of the others.
 	isNewPause := c.alert.Class == notify.Pause && o.now.Sub(h.firstSeen) < claimNotice
@@ -185,7 +190,7 @@ func (c *claim) covers(other *claim) bool {
 }
 
 // nameOthers adds the other groups of a set to its first alert, if this sidecar sends that. It reports whether it did.
-func nameOthers(set []*claim) bool {
+func nameOthers(set []*claim, now time.Time) bool {
 	lead := set[0]
 	var others []string
 	for _, c := range set[1:] {
@@ -201,10 +206,12 @@ func nameOthers(set []*claim) bool {
 	switch {
 	case lead.cohort != nil:
 		describeCohort(lead, others)
+		return true
 	case lead.Cause != "":
 		lead.alert.Others = " The same cause affects " + names + "."
 	default:
 		lead.alert.Others = " The same holds for " + names + ", whose members stopped together with these, probably as one application."
 	}
+	lead.alert.Named, lead.alert.NamedAt = others[:min(len(others), maxGroupsNamed)], now
 	return true
 }

@@ -66,6 +66,9 @@ type Alert struct {
 	Brokers []kafka.NodeID `json:"brokers,omitempty"`
 	// Others holds the end of Summary, after a space, that names further groups, as of when there last were any.
 	Others string `json:"others,omitempty"`
+	// Named lists the groups that Others stands for, and NamedAt is when that was last confirmed. A cohort's groups are not listed.
+	Named   []string  `json:"named,omitempty"`
+	NamedAt time.Time `json:"namedAt,omitzero"`
 	// Cohort is set if the alert has stood for many groups whose problems began together. It is the largest that the cohort has been.
 	Cohort *api.Cohort `json:"cohort,omitempty"`
 	// Outcome says why the incident ended. A status function sets it together with Ended, and may then also replace the text.

@@ -83,6 +83,18 @@ func (n *Notifier) Records() []Record {
 	return all
 }
 
+// Naming returns the firing alerts of this sidecar and its peers that name other groups, with their highest severities. It omits those
+// whose problems have not been confirmed recently, because their senders may be gone.
+func (n *Notifier) Naming() (all []Alert) {
+	for _, r := range n.Records() {
+		if r.IsFiring() && len(r.Named) > 0 && time.Since(r.ConfirmedAt) < repostInterval {
+			r.Severity = r.severity()
+			all = append(all, r.Alert)
+		}
+	}
+	return all
+}
+
 // Learn applies the records of a peer. It must be called from the goroutine that calls Update.
 func (n *Notifier) Learn(records []Record) {
 	if n.learn(records, time.Now()) {

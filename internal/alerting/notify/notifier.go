@@ -303,7 +303,9 @@ func (i *firingAlert) observe(a Alert) (escalated bool) {
 	kind := a.KindAt(a.Severity)
 	a.Since, a.Episode = i.Since, i.Episode
 	a.Labels, a.SentKinds = i.Labels, i.SentKinds // they are part of an alert's identity in Alertmanager
-	a.Others = cmp.Or(a.Others, i.Others)
+	if a.Others == "" {
+		a.Others, a.Named, a.NamedAt = i.Others, i.Named, i.NamedAt
+	}
 	if i.Cohort != nil && (a.Cohort == nil || a.Cohort.Groups < i.Cohort.Groups) {
 		a.Cohort = i.Cohort
 	}

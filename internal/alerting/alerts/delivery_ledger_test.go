@@ -33,6 +33,7 @@ type injectedOutage struct {
 	began       time.Time
 	hasEnded    bool
 	deliverable time.Duration
+	disturbedAt time.Time // when it last could not be delivered
 
 	numPages int
 	// isAcknowledged is set once a sidecar has received the response to a page.
@@ -42,6 +43,10 @@ type injectedOutage struct {
 	knownSince map[kafka.NodeID]time.Time
 	isStored   map[kafka.NodeID]bool
 	wasLost    bool // a sidecar has lost that knowledge
+	// pagedBy sent the last page at pagedAt. mayBeUncopied is set if it lost its record before every peer must have copied it.
+	pagedBy       kafka.NodeID
+	pagedAt       time.Time
+	mayBeUncopied bool
 }
 
 type ledger struct {
@@ -105,7 +110,7 @@ func (l *ledger) checkNothingIsOpen() {
 	for _, subject := range fleetSubjects {
 		switch o := l.open[subject]; {
 		case o == nil:
-		case o.wasLost && len(o.knownSince) == 0:
+		case o.wasLost && len(o.knownSince) == 0, o.mayBeUncopied:
 			l.counts["never resolved: every record was lost"]++
 		default:
 			l.violate("never resolved at the webhook", subject)
@@ -137,6 +142,7 @@ func (l *ledger) crash(id kafka.NodeID, losesStore bool) {
 		if !o.knownSince[id].IsZero() && (losesStore || !o.isStored[id]) {
 			delete(o.knownSince, id)
 			o.isStored[id], o.wasLost = false, true
+			o.mayBeUncopied = o.mayBeUncopied || id == o.pagedBy && time.Since(o.pagedAt) <= quietExchange
 		}
 	}
 }
@@ -174,6 +180,7 @@ func (l *ledger) receive(sender kafka.NodeID, body []byte, isAcknowledged bool) 
 		}
 	}
 	if isAcknowledged {
+		o.pagedBy, o.pagedAt, o.mayBeUncopied = sender, time.Now(), false
 		if o.isAcknowledged = true; o.knownSince[sender].IsZero() {
 			o.knownSince[sender] = time.Now().Add(-exchangeTime)
 		}
@@ -187,7 +194,7 @@ func (l *ledger) reasonToRepeat(o *injectedOutage, sender kafka.NodeID) string {
 	switch {
 	case !o.isAcknowledged:
 		return lostResponse
-	case since.IsZero() && o.wasLost && len(o.knownSince) == 0:
+	case o.wasLost && len(o.knownSince) == 0, o.mayBeUncopied:
 		return lostRecord
 	case since.IsZero() && !l.canLearn(o, l.members[sender-1]):
 		return cutOff

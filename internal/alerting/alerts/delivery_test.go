@@ -23,6 +23,8 @@ const (
 	faultyPeriod, calmPeriod = 90 * time.Minute, 8 * time.Minute
 	// lastingOutage is how long each outage lasts while it could be delivered. Time without its sidecar or a receiver does not count.
 	lastingOutage = 12 * time.Minute
+	// longestRetry is how long a sender may wait before it notices that a receiver has recovered.
+	longestRetry = 150 * time.Second
 )
 
 // TestDelivery runs three sidecars through outages of two groups and a broker, while receivers fail, disks fill up, sidecars crash with
@@ -95,8 +97,10 @@ func (s *schedule) advance() {
 	for _, o := range s.ledger.ongoing() {
 		if s.canDeliver(o.subject) {
 			o.deliverable += fleetStep
+		} else {
+			o.disturbedAt = time.Now()
 		}
-		if o.deliverable >= lastingOutage {
+		if o.deliverable >= lastingOutage && time.Since(o.disturbedAt) > longestRetry {
 			s.ledger.end(o)
 			s.setBroken(o.subject, false)
 			s.busyUntil[o.subject] = time.Now().Add(6 * time.Minute) // a group must catch up first

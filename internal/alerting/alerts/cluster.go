@@ -41,7 +41,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			isWanted := alerting.IsAlwaysSent || o.isSevereEnough(s.Severity)
 			isRepeated := a.Kind == underMinISR && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
 			isWithheld := o.mayBeRepaired(&a) && !stopsGroupsWhileUp(s)
-			if isWanted && s.ExplainedBy == nil && !isRepeated && !isWithheld {
+			if isWanted && s.ExplainedBy == nil && !isRepeated && !isWithheld && !o.isPlannedWork(d, s, observations) {
 				all = append(all, a)
 			}
 		}

@@ -118,6 +118,9 @@ func (w *follower) load(replacing bool) (*config.Config, string, error) {
 	if c.Topics.RulesFile != "" {
 		fixed.Topics.Rules = nil
 	}
+	if c.Brokers.RulesFile != "" {
+		fixed.Brokers.Rules = nil
+	}
 	if !reflect.DeepEqual(&fixed, w.loaded) {
 		fingerprint, err := fixed.Fingerprint()
 		if err != nil {

@@ -9,7 +9,7 @@
 // reports as loading. With TLS and SCRAM, a connection takes six round trips, during which franz-go sends that broker nothing
 // else. The query therefore connects to all brokers concurrently, and previews the group from their responses.
 //
-// groups.rules and topics.rules are the only settings that change without a restart of the worker. A task polls the
+// The group, topic and broker rules are the only settings that change without a restart of the worker. A task polls the
 // configuration file, and swaps an immutable grouprules.List, which callers fetch for each use.
 package sidecar
 

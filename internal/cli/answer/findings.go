@@ -132,10 +132,24 @@ func (a *Status) ownProblems() (own *api.Attention, explained []api.GroupFinding
 	return own, explained
 }
 
-// ignored names the groups that are not critical only because of a group rule.
+// ignored says what the rules ignore, and names the groups that are not critical only because of a rule.
 func (a *Status) ignored(t *display.Text) {
-	if len(a.IgnoredGroups) > 0 {
+	if len(a.IgnoreRules)+len(a.IgnoredGroups) > 0 {
 		paragraph(t)
+	}
+	var permanent []string
+	for _, r := range a.IgnoreRules {
+		subjects := r.Kind + "s matching " + humanize.Escape(r.Match)
+		if r.Until == 0 {
+			permanent = append(permanent, subjects)
+		} else {
+			t.Sentence("", t.Yellow("ignoring "+subjects+" until "+t.Clock.Minute(int64(r.Until))), 2)
+		}
+	}
+	if len(permanent) > 0 {
+		t.Sentence("", t.Dim("always ignoring "+humanize.And(humanize.Limit(permanent, humanize.MaxListed))), 2)
+	}
+	if len(a.IgnoredGroups) > 0 {
 		t.Sentence("", t.Dim("ignored by group rules, but otherwise critical: "+strings.Join(humanize.Names(a.IgnoredGroups), ", ")), 2)
 	}
 }

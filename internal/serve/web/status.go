@@ -104,6 +104,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 	}
 	if rules := s.o.GroupRules(); rules != nil {
 		out.IgnoredGroups = convert.IgnoredGroups(v, checker, func(id string) bool { return rules.For(id).Ignore })
+		out.IgnoreRules = convert.IgnoreRules(rules)
 	}
 	if s.o.Lag() != nil {
 		out.Lag = summarizeLag(checker)

@@ -607,6 +607,12 @@ export interface Health {
   partial?: string;
 }
 
+export interface IgnoreRule {
+  kind: string;
+  match: string;
+  until?: string;
+}
+
 export interface Incident {
   id: string;
   group: string;
@@ -1333,6 +1339,7 @@ export interface Status {
   findings?: Array<Finding>;
   attention?: Attention;
   ignoredGroups?: Array<string>;
+  ignoreRules?: Array<IgnoreRule>;
   lag?: LagStatus;
   recentChanges: Array<RecentChange>;
   missing: Array<Missing>;

@@ -13,5 +13,4 @@ monitoring:
     labels: {release: prometheus}
 networkPolicy:
   enabled: true
-  brokersIsolated: true
 image: {repository: registry.example.com/kraftside}

@@ -23,5 +23,4 @@ monitoring:
     page: https://tools.example/kraftside/
 networkPolicy:
   enabled: true
-  brokersIsolated: true
 image: {repository: registry.example.com/kraftside}

@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -24,29 +23,13 @@ type state struct {
 	Copies   []*Record             `json:"copies,omitempty"`
 }
 
-// path returns the path of the state file, or "" if there is none.
-func (o *Options) path() string {
-	if o.Dir == "" {
-		return ""
-	}
-	return filepath.Join(o.Dir, cmp.Or(o.File, stateFile))
-}
-
-// storedState returns the encoded state that the Notifier continues from.
-func (o *Options) storedState() ([]byte, error) {
-	switch {
-	case o.Previous != nil && o.Previous.o.Dir == o.Dir:
-		return o.Previous.encode()
-	case o.Dir == "":
-		return nil, fs.ErrNotExist
-	}
-	return os.ReadFile(o.path())
-}
-
-// load restores the stored state. Without a usable one, current problems fire again.
+// load restores the stored state. Without a usable file, current problems fire again.
 func (n *Notifier) load() {
+	if n.o.Dir == "" {
+		return
+	}
 	var s state
-	content, err := n.o.storedState()
+	content, err := os.ReadFile(filepath.Join(n.o.Dir, stateFile))
 	if err == nil {
 		err = json.Unmarshal(content, &s)
 	}
@@ -71,7 +54,7 @@ func (n *Notifier) load() {
 	for name := range n.queues {
 		n.queues[name] = slices.DeleteFunc(s.Queues[name], func(m *message) bool {
 			isCorrupt := m == nil || len(m.Severities) == 0
-			return isCorrupt || n.isObsolete(name, m)
+			return isCorrupt || time.Since(m.At) >= maxAge && !m.Resolved
 		})
 	}
 	n.resolved = slices.DeleteFunc(s.Resolved, func(r *resolution) bool {
@@ -82,32 +65,33 @@ func (n *Notifier) load() {
 	}
 }
 
-func (n *Notifier) encode() ([]byte, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return json.Marshal(state{n.started, slices.Collect(maps.Values(n.firing)), n.queues, n.resolved, slices.Collect(maps.Values(n.copies))})
-}
-
-// save stores the state. A failure does not stop notifications, and Update tries again.
+// save stores the state. A failure does not stop notifications.
 func (n *Notifier) save() {
 	if n.o.Dir == "" {
 		return
 	}
 	n.saving.Lock()
 	defer n.saving.Unlock()
-	content, err := n.encode()
+	n.mu.Lock()
+	content, err := json.Marshal(state{n.started, slices.Collect(maps.Values(n.firing)), n.queues, n.resolved, slices.Collect(maps.Values(n.copies))})
+	n.mu.Unlock()
 	if err == nil {
-		err = replaceFile(n.o.path(), content)
+		err = replaceFile(filepath.Join(n.o.Dir, stateFile), content)
 	}
-	n.isUnsaved.Store(err != nil)
 	if n.isNews(stateFile, err) && err != nil {
 		n.o.Log.Warn("cannot store the notification state; a restart may repeat or lose messages", "error", err)
 	}
 }
 
-// Flush stores the state if the last attempt has failed. Call it before the process exits.
-func (n *Notifier) Flush() {
-	if n.isUnsaved.Load() {
-		n.save()
+// replaceFile replaces a file atomically.
+func replaceFile(path string, content []byte) error {
+	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
 	}
+	_, err = f.Write(content)
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
 }

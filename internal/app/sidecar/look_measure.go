@@ -61,9 +61,7 @@ func (m *measurement) run(ctx context.Context) {
 		m.widenIfNeeded()
 	}
 	m.polls.requests.Finish()
-	if len(m.statusTopics(m.View())) > 0 {
-		awaitCondition(ctx, maxStall, m.statusRead.Load)
-	}
+	awaitCondition(ctx, maxStall, func() bool { return len(m.config.Connect.StatusTopics) == 0 || m.statusRead.Load() })
 
 	hasCompared := m.compareIfNeeded(ctx)
 	m.watch(ctx, began.Add(commitInterval))

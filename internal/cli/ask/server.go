@@ -1,7 +1,6 @@
 package ask
 
 import (
-	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"net"
@@ -87,7 +86,7 @@ func newTransport(c *Config) (http.RoundTripper, error) {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
-	direct := &http.Transport{
+	return &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
 		DialContext:            dial,
 		TLSClientConfig:        t,
@@ -96,8 +95,7 @@ func newTransport(c *Config) (http.RoundTripper, error) {
 		MaxResponseHeaderBytes: 64 << 10,
 		MaxIdleConnsPerHost:    6, // matches a browser's limit
 		IdleConnTimeout:        30 * time.Second,
-	}
-	return newTokenTransport(direct, cmp.Or(c.TokenFile, c.DefaultTokenFile)), nil
+	}, nil
 }
 
 // maxFile is the maximum size of a certificate, key or token file, in bytes.

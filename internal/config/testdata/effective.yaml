@@ -75,8 +75,6 @@ groups:
 topics:
   traffic: true
   rules: []
-brokers:
-  rules: []
 offsets:
   source: kafka
   dirs: []

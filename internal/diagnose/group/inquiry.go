@@ -44,11 +44,6 @@ type partition struct {
 
 // findCauses finds the place and the cause of each problem.
 func (d *diagnosis) findCauses() {
-	if d.skipsInquiry {
-		d.FindCauses(func(*engine.Finding) {})
-		d.explainByCluster()
-		return
-	}
 	d.FindCauses(func(f *engine.Finding) {
 		q := d.inquire(f)
 		q.conclude()
@@ -84,16 +79,14 @@ func (d *diagnosis) inquire(f *engine.Finding) *inquiry {
 // probeCause returns the leading cause for a finding of the running rule, or "". A cause is evidence of a fault. Unlike
 // findCauses, it runs in every scrape, so it compares other groups only if that is requested.
 func (d *diagnosis) probeCause(f engine.Finding, withNeighbors bool) string {
-	q := d.probe(f, withNeighbors)
-	defer q.Memory.Release()
-	if lead := infer.Leader(q.JudgeAll()); lead != nil {
+	if lead := d.probe(f, withNeighbors); lead != nil {
 		return lead.Name
 	}
 	return ""
 }
 
-// probe starts an inquiry whose result may change the severity of a finding of the running rule.
-func (d *diagnosis) probe(f engine.Finding, withNeighbors bool) *inquiry {
+// probe is like probeCause, but returns the judgment, or nil.
+func (d *diagnosis) probe(f engine.Finding, withNeighbors bool) *judgment {
 	probe, around := *d, *d.surroundings
 	around.brokerLog, around.client, around.pods = nil, nil, nil // a line can be forged, so it must not raise a severity
 	around.distrustsLogs = true
@@ -101,7 +94,7 @@ func (d *diagnosis) probe(f engine.Finding, withNeighbors bool) *inquiry {
 		around.neighbors = newNeighbors
 	}
 	f.Kind, f.Rule = d.Rule.Kind, d.Rule
-	return probe.inquire(&f)
+	return infer.Leader(probe.inquire(&f).JudgeAll())
 }
 
 // locate sets q.affected and q.healthy.

@@ -48,17 +48,15 @@ func (s *Server) serveConn(ctx context.Context, nc net.Conn, broker kafka.NodeID
 	}
 }
 
-var errNotTrusted = errors.New("without authentication, only local clients that run as root or as kraftside's user are served; " +
-	"use sudo, or set admin.sasl.mechanisms, admin.tls.client-ca-file or admin.allow-anonymous")
+var errNotLocal = errors.New("without authentication, only clients at 127.0.0.1 and ::1 are served; " +
+	"set admin.sasl.mechanisms, admin.tls.client-ca-file or admin.allow-anonymous")
 
 // handshake prepares the connection for its first request. It performs the TLS handshake and takes the principal from
 // the client certificate.
 func (c *conn) handshake(ctx context.Context) error {
 	if !c.auth.Required() {
-		if c.o.LocalOnly {
-			if err := loopback.CheckClient(c.RemoteAddr().String(), c.LocalAddr().String()); err != nil {
-				return fmt.Errorf("%w; %w", err, errNotTrusted)
-			}
+		if c.o.LocalOnly && !loopback.IsLocalClient(c.RemoteAddr().String()) {
+			return errNotLocal
 		}
 		c.session = *authn.SessionOf(authn.Anonymous)
 	}
@@ -158,7 +156,7 @@ func (c *conn) process(ctx context.Context, h header, a api, body []byte) error 
 		return err
 	}
 	defer release()
-	q := newRequest(h.key)
+	q := kmsg.RequestForKey(h.key)
 	q.SetVersion(h.version)
 	if body, err = h.skipTags(body, q); err != nil {
 		return err

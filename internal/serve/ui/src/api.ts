@@ -74,7 +74,6 @@ export interface Attention {
   warning?: number;
   explained?: number;
   groups: Array<GroupFinding>;
-  onsets?: Array<Cohort>;
 }
 
 export interface Baseline {
@@ -216,16 +215,6 @@ export interface Client {
   clientId: string;
   clientHost: string;
   rebalanceTimeoutMs?: number;
-}
-
-export interface Cohort {
-  from: string;
-  until: string;
-  isBound?: boolean;
-  groups: number;
-  critical?: number;
-  stalled?: number;
-  summary?: string;
 }
 
 export interface Comparison {
@@ -485,7 +474,6 @@ export interface GroupFinding {
   labels?: Record<string, string>;
   lagMessages?: number;
   lagIsGrowing?: boolean;
-  cohort?: Cohort;
   kind: string;
   subject?: Subject;
   explainedBy?: FindingID;
@@ -607,12 +595,6 @@ export interface Health {
   partial?: string;
 }
 
-export interface IgnoreRule {
-  kind: string;
-  match: string;
-  until?: string;
-}
-
 export interface Incident {
   id: string;
   group: string;
@@ -637,8 +619,6 @@ export interface Incident {
   impact: IncidentImpact;
   reconstructed?: boolean;
   alertKind?: string;
-  cohort?: Cohort;
-  abridged?: boolean;
 }
 
 export interface IncidentImpact {
@@ -1325,7 +1305,6 @@ export interface Status {
   nodeId: number | null;
   ready: boolean;
   reasons?: Array<Reason>;
-  noReceiver?: boolean;
   access?: Access;
   metadata: MetadataStatus;
   groups: GroupsStatus;
@@ -1339,7 +1318,6 @@ export interface Status {
   findings?: Array<Finding>;
   attention?: Attention;
   ignoredGroups?: Array<string>;
-  ignoreRules?: Array<IgnoreRule>;
   lag?: LagStatus;
   recentChanges: Array<RecentChange>;
   missing: Array<Missing>;

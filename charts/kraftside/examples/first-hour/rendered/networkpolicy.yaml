@@ -33,3 +33,55 @@ spec:
     - ports:
         - {protocol: TCP, port: 4317}
         - {protocol: TCP, port: 4318}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: ks-kraftside-to-brokers
+  namespace: kafka
+  labels:
+    app.kubernetes.io/name: kraftside
+    app.kubernetes.io/instance: ks
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: kraftside-0.7.0
+spec:
+  podSelector:
+    matchLabels:
+      strimzi.io/cluster: "my-cluster"
+      strimzi.io/broker-role: "true"
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: kraftside
+              app.kubernetes.io/instance: ks
+      ports:
+        - {protocol: TCP, port: 9092}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: ks-kraftside-to-controllers
+  namespace: kafka
+  labels:
+    app.kubernetes.io/name: kraftside
+    app.kubernetes.io/instance: ks
+    app.kubernetes.io/version: "0.7.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: kraftside-0.7.0
+spec:
+  podSelector:
+    matchLabels:
+      strimzi.io/cluster: "my-cluster"
+      strimzi.io/controller-role: "true"
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: kraftside
+              app.kubernetes.io/instance: ks
+      ports:
+        - {protocol: TCP, port: 9090}

@@ -18,7 +18,7 @@ func acrossTargets(out *display.Output, c *cobra.Command) *cobra.Command {
 	s, runOne := &sidecarFlags{command: c}, c.RunE
 	s.acceptSeveral()
 	c.RunE = func(c *cobra.Command, args []string) error {
-		s.targets = *valueOf(c.Flag("target")).(*targetList)
+		s.targets = *c.Flag("target").Value.(*targetList)
 		clusters, err := s.clusters()
 		switch {
 		case err != nil:

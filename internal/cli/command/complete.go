@@ -28,28 +28,6 @@ var lists = map[string][]string{
 	"KINDS": groupfilter.FindingKinds(),
 }
 
-// completable is the value of a flag that has its own completion.
-type completable struct {
-	pflag.Value
-	complete cobra.CompletionFunc
-}
-
-// setCompletion keeps a flag's completion for completeFlags. Cobra never forgets what is registered with it, so registering it now would
-// leak every command tree that a long-running process builds.
-func setCompletion(f *pflag.Flag, complete cobra.CompletionFunc) {
-	if _, isSet := f.Value.(completable); !isSet {
-		f.Value = completable{f.Value, complete}
-	}
-}
-
-// valueOf returns a flag's value with the type that it had before setCompletion.
-func valueOf(f *pflag.Flag) pflag.Value {
-	if own, hasOwn := f.Value.(completable); hasOwn {
-		return own.Value
-	}
-	return f.Value
-}
-
 // completeFlags registers completion for the flags of c and its subcommands.
 func completeFlags(c *cobra.Command) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
@@ -59,10 +37,7 @@ func completeFlags(c *cobra.Command) {
 		name, _ := pflag.UnquoteUsage(f)
 		complete := cobra.NoFileCompletions
 		choice, _ := f.Value.(interface{ Words() []string })
-		own, hasOwn := f.Value.(completable)
 		switch {
-		case hasOwn:
-			complete = own.complete
 		case choice != nil && choice.Words() != nil:
 			complete = cobra.FixedCompletions(choice.Words(), cobra.ShellCompDirectiveNoFileComp)
 		case strings.HasPrefix(name, "FILE"):
@@ -118,9 +93,10 @@ func (s *source) completeNames(c *cobra.Command) {
 			value = strings.ToUpper(f.Name)
 		}
 		if kind, ok := named[value]; ok {
-			setCompletion(f, func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-				return s.complete(kind.names, typed, kind.then)
-			})
+			_ = c.RegisterFlagCompletionFunc(f.Name,
+				func(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+					return s.complete(kind.names, typed, kind.then)
+				})
 		}
 	})
 }

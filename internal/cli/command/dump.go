@@ -60,5 +60,5 @@ func logFlag(c *cobra.Command, log *string) {
 	c.Flags().StringVar(log, "log", "",
 		"`LOG` to read from a log directory, or that unrecognized files belong to: "+strings.Join(logfile.Logs(),
 			", "))
-	setCompletion(c.Flag("log"), cobra.FixedCompletions(logfile.Logs(), cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("log", cobra.FixedCompletions(logfile.Logs(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 }

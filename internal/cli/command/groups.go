@@ -113,7 +113,8 @@ Labels come from groups.rules.
 		"filter by the label `NAME=VALUE`; can be repeated, and an empty value selects groups without the label")
 	f.StringVar(&order, "sort", "", "sort `ORDER` for groups, or for one group's partitions: name, lag (highest first) or "+
 		"severity (default: severity for a list in text output, otherwise name)")
-	setCompletion(c.Flag("sort"), cobra.FixedCompletions([]string{"name", "lag", "severity"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("sort",
+		cobra.FixedCompletions([]string{"name", "lag", "severity"}, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	scheme = addScheme(c)
 	s.addFlags(c)
 	c.ValidArgsFunction = s.argument(groupNames)

@@ -98,7 +98,7 @@ func (b *brokerFlags) addFlags(c *cobra.Command) {
 	f.StringVar(&b.container, "container", "", "`NAME` of the broker container, overriding the flavor's default")
 	f.StringVar(&b.access.Kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default: $KUBECONFIG or ~/.kube/config)")
 	f.StringVar(&b.access.Context, "context", "", "`NAME` of the kubeconfig context (default: the current context)")
-	setCompletion(c.Flag("flavour"), cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("flavour", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 }
 
 // connect validates the flags and returns a client for the API server.

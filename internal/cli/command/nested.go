@@ -27,7 +27,7 @@ func flagArgs(c *cobra.Command, withoutTargets bool) (args []string) {
 			return
 		}
 		values := []string{f.Value.String()}
-		if list, isList := valueOf(f).(pflag.SliceValue); isList && f.Value.Type() == "stringArray" {
+		if list, isList := f.Value.(pflag.SliceValue); isList && f.Value.Type() == "stringArray" {
 			values = list.GetSlice()
 		} else if isList {
 			values[0] = values[0][1 : len(values[0])-1] // CSV in brackets

@@ -84,7 +84,8 @@ func newRoot(out *display.Output) *cobra.Command {
 	flags.BoolVar(&utc, "utc", false, "show times in UTC instead of the local time zone")
 	flags.SortFlags = false
 	root.Flags().BoolVar(&showVersion, "version", false, "print the version (same as the version command)")
-	setCompletion(root.Flag("output"), cobra.FixedCompletions(display.Formats(), cobra.ShellCompDirectiveNoFileComp))
+	_ = root.RegisterFlagCompletionFunc("output",
+		cobra.FixedCompletions(display.Formats(), cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	root.SetFlagErrorFunc(flagError)
 	root.AddCommand(commands(out)...)
 	acceptPluralBootstrap(root)

@@ -14,7 +14,8 @@ import (
 func addScheme(c *cobra.Command) *string {
 	scheme := c.Flags().String("scheme", "kafka",
 		"hash `SCHEME`: kafka shows the hash that Kafka computes; kip adds the hash as described in KIP-1101")
-	setCompletion(c.Flag("scheme"), cobra.FixedCompletions([]string{"kafka", "kip"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("scheme",
+		cobra.FixedCompletions([]string{"kafka", "kip"}, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 	return scheme
 }
 

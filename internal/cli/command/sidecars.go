@@ -41,7 +41,7 @@ func (s *sidecarFlags) addFlags(c *cobra.Command) {
 	for name, variable := range config.ClientVariables {
 		f.Lookup(name).Usage += " (" + variable + ")"
 	}
-	setCompletion(c.Flag("target"), targetNames)
+	_ = c.RegisterFlagCompletionFunc("target", targetNames) // the flag exists
 }
 
 func addServerFlags(f *pflag.FlagSet, t *target.Target, servers []string) {

@@ -156,7 +156,7 @@ func (c *conn) process(ctx context.Context, h header, a api, body []byte) error 
 		return err
 	}
 	defer release()
-	q := kmsg.RequestForKey(h.key)
+	q := newRequest(h.key)
 	q.SetVersion(h.version)
 	if body, err = h.skipTags(body, q); err != nil {
 		return err

@@ -27,7 +27,7 @@ func (*call) refuse(q kmsg.Request) kmsg.Response {
 
 // refusable reports whether the API key and version are known, so that an error response can be built.
 func (h *header) refusable() bool {
-	q := kmsg.RequestForKey(h.key)
+	q := newRequest(h.key)
 	return q != nil && h.version >= 0 && h.version <= q.MaxVersion()
 }
 
@@ -55,8 +55,7 @@ func fillWithCode(response, request reflect.Value, code int16) {
 			continue
 		}
 		for _, one := range counterparts(request, response.Type().Field(i).Name) {
-			part := reflect.New(parts.Type().Elem())
-			part.MethodByName("Default").Call(nil)
+			part := newWithDefaults(parts.Type().Elem())
 			fillWithCode(part.Elem(), one, code)
 			parts.Set(reflect.Append(parts, part.Elem()))
 		}

@@ -96,3 +96,10 @@ func TestAnyRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestServedRequestsAreParsed(t *testing.T) {
+	for key := range newAPIs() {
+		require.Equal(t, kmsg.RequestForKey(key), newRequest(key), kmsg.NameForKey(key))
+	}
+	require.Nil(t, newRequest(kmsg.BrokerHeartbeat.Int16()))
+}

@@ -164,7 +164,8 @@ func (d *diagnosis) judgeShift(p *trafficProblem) bool {
 		p.cause = d.findWriteCause(p.Status, engine.Period{From: shift.From, Until: shift.Until}, trafficDropped)
 		isFallingSilent := p.Rate == 0 || p.CutUntil != 0
 		mayBeNormal := p.cause == nil && shift.MayEndBurst(p.WatchedSince, p.Rate)
-		return shift.Lasts() && !mayBeNormal || !isFallingSilent && p.cause != nil && p.cause.isRecorded
+		hasRecordedCause := p.cause != nil && p.cause.isRecorded
+		return shift.Lasts() && !mayBeNormal || hasRecordedCause && !isFallingSilent
 	case baseline.Surged:
 		p.kind = trafficSurged
 	case baseline.Narrowed:

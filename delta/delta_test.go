@@ -31,9 +31,9 @@ func TestDelta(t *testing.T) {
 				if strings.HasSuffix(c.Cmd, "snapshot") {
 					d = NewSnapshot(current)
 				}
-				before := current.String()
+				before := string(current.AppendText(nil, wire.ShowSecrets))
 				err := replayLines(d, c.Input)
-				require.Equal(t, before, current.String(), "the base image changed")
+				require.Equal(t, before, string(current.AppendText(nil, wire.ShowSecrets)), "the base image changed")
 				if err != nil {
 					return "error: " + err.Error() + "\n"
 				}

@@ -7,9 +7,9 @@ import (
 	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
-// String returns the image in the debug format of AppendText, with secrets redacted: the provenance, then one record
-// per line.
-func (m *MetadataImage) String() string { return string(m.AppendText(nil, wire.HideSecrets)) }
+// String identifies the image by its provenance. AppendText returns its content. The linker keeps every String method, so
+// calling AppendText here would add the JSON encoders of all records to the sidecar's binary.
+func (m *MetadataImage) String() string { return "metadata image at " + m.provenance.String() }
 
 // AppendText appends the image to b in the debug format that delta.Parse reads:
 //

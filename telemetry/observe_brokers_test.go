@@ -59,7 +59,7 @@ func silentMeter(t *testing.T, cluster string) *Meter {
 			IsBlocked: func(image.Topic) bool { return false }, MaxSilence: func(string) int64 { return objective.Milliseconds() },
 		})
 	}
-	rules := grouprules.NewWithTopics(nil, []grouprules.Rule{{Match: regexp.MustCompile("orders"), MaxSilence: &objective}})
+	rules := grouprules.NewForAll(nil, []grouprules.Rule{{Match: regexp.MustCompile("orders"), MaxSilence: &objective}}, nil)
 	m, _ := newMeter(t, func(o *Options) {
 		o.ClusterName, o.View, o.Now, o.GroupRules = cluster, c.View, c.Now, func() *grouprules.List { return rules }
 	})

@@ -83,10 +83,9 @@ secrets: []
 # Sidecars query each other, so that any one of them can serve results for the whole cluster.
 peers:
   # -- Name of a Secret that contains a token shared by the sidecars. The token grants read access to their entire HTTP
-  # API. Without a token, each sidecar serves only the groups that its local broker coordinates. With `source: dir`, it
-  # then reports consumer lag only for partitions that have a replica on that broker.
+  # API. If empty, Kubernetes generates one in the Secret RELEASE-peers, as the token of a ServiceAccount that has no role.
   tokenSecret: ""
-  # -- Key in the Secret that contains the token.
+  # -- Key in tokenSecret that contains the token.
   tokenKey: token
 
 # Notifications are off until a receiver has a URL (see docs/notifications.md). Set thresholds and group filters under
@@ -251,14 +250,12 @@ monitoring:
     runbooks: https://github.com/kraftside/kraftside/blob/main/docs/runbooks
 
 networkPolicy:
-  # -- Create NetworkPolicies that control ingress to the sidecars and egress from the standalone pod. They are additive
-  # to existing policies.
+  # -- Let the peers below reach kraftside, and restrict the standalone pod's ingress and egress to what these values allow.
+  # Sidecars may reach each other without this.
   enabled: false
-  # -- (bool) Whether existing NetworkPolicies already select the broker pods for ingress. If none does, the sidecar
-  # policy would be the first and would cut the brokers off from their clients, so the installation fails. If null, this
-  # is true for strimzi and bitnami, and false otherwise. Set it to false if you disabled those tools' own policies,
-  # with STRIMZI_NETWORK_POLICY_GENERATION=false in the Strimzi operator or networkPolicy.enabled=false in the Bitnami
-  # chart.
+  # -- (bool) Whether other NetworkPolicies already select the broker pods for ingress. Only then does the chart add policies
+  # for those pods, because the first policy would cut them off from their clients. If null, the chart looks for such policies.
+  # Argo CD and `helm template` cannot, so set it there.
   brokersIsolated: null
   # -- NetworkPolicy peers that may reach the metrics and HTTP API port. Defaults to the Prometheus pods that the
   # Prometheus Operator runs. Broker pods are always allowed, and `kubectl port-forward` needs no entry.

@@ -13,6 +13,7 @@ offsets:
   source: dir
   dirs: [/var/lib/kafka/data]   # all of log.dirs
 
-# With a shared token, any sidecar serves results for the whole cluster. The file must be readable by Kafka's user.
-# http:
-#   token-file: /etc/kraftside/token
+# Give every host the same token, so that any sidecar serves results for the whole cluster. The file must be readable by
+# Kafka's user. Other users who can read it may query kraftside too.
+http:
+  token-file: /etc/kraftside/token

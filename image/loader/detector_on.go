@@ -8,7 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/protocol/wire"
+	"github.com/kraftside/kraftside/metadatalog/record"
 )
 
 // detector checks in tests that published images are immutable (invariant 2). It retains some published images and
@@ -44,4 +44,18 @@ func (d *detector) publish(m *image.MetadataImage) {
 	}
 }
 
-func sum(m *image.MetadataImage) uint64 { return xxh3.Hash(m.AppendText(nil, wire.ShowSecrets)) }
+// sum hashes the records that reproduce an image. It uses their binary form, so that test binaries link no more than releases do.
+func sum(m *image.MetadataImage) uint64 {
+	digest := xxh3.New()
+	fmt.Fprint(digest, m.Provenance(), m.Provenance().AppendTime)
+	var frame []byte
+	if err := m.Write(func(r record.Message, version int16) (err error) {
+		if frame, err = record.AppendFrame(frame[:0], r, version); err == nil {
+			_, err = digest.Write(frame)
+		}
+		return err
+	}); err != nil {
+		panic(fmt.Sprintf("the metadata image at %s cannot be encoded: %v", m.Provenance(), err))
+	}
+	return digest.Sum64()
+}

@@ -160,8 +160,8 @@ func TestImageToTextToImage(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, want.Equal(got))
 	require.Equal(t, want.Provenance(), got.Provenance())
-	require.NotContains(t, want.String(), "BAUG", "the stored key of the log's SCRAM credentials")
-	require.Contains(t, want.String(), wire.Redacted)
+	require.NotContains(t, string(want.AppendText(nil, wire.HideSecrets)), "BAUG", "the stored key of the log's SCRAM credentials")
+	require.Contains(t, string(want.AppendText(nil, wire.HideSecrets)), wire.Redacted)
 }
 
 func TestReset(t *testing.T) {

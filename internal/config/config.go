@@ -34,6 +34,7 @@ type Config struct {
 	Controllers Security
 	Groups      Groups
 	Topics      Topics
+	Brokers     Brokers
 	Offsets     Offsets
 	Poll        Poll
 	Lag         Lag
@@ -117,6 +118,7 @@ func (c *Config) sections() []section {
 			"password are inherited only as a pair, as are a certificate and its key.", c.Controllers.settings()},
 		{"groups", "Which groups to follow, and their labels and objectives: see [group-rules.md](group-rules.md).", c.Groups.settings()},
 		{"topics", "See [topic rules](group-rules.md#topics).", c.Topics.settings()},
+		{"brokers", "See [planned work](group-rules.md#planned-work).", c.Brokers.settings()},
 		{"offsets", "Where to read the offsets topic, `__consumer_offsets`.", c.Offsets.settings()},
 		{"poll", "Polling, for clusters whose logs cannot be read: see [access-levels.md](access-levels.md). The limits " +
 			"apply unless both logs are configured as sources.", c.Poll.settings()},

@@ -49,12 +49,14 @@ func parseBytes(s string) (Bytes, bool) {
 
 // parseFraction parses a size with a decimal point, such as 1.5GiB.
 func parseFraction(whole, fraction string, unit Bytes) (Bytes, bool) {
-	n, ok := new(big.Rat).SetString("0" + whole + "." + fraction)
-	if !ok || strings.Trim(whole+fraction, "0123456789") != "" || len(whole+fraction) > 30 {
+	digits := "0" + whole + fraction
+	if strings.Trim(digits, "0123456789") != "" || len(whole+fraction) > 30 {
 		return 0, false
 	}
-	n.Mul(n, new(big.Rat).SetInt64(int64(unit)))
-	return Bytes(n.Num().Int64()), n.IsInt() && n.Num().IsInt64()
+	n, _ := new(big.Int).SetString(digits, 10) // only digits, as checked above
+	divisor := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(len(fraction))), nil)
+	n, remainder := n.QuoRem(n.Mul(n, big.NewInt(int64(unit))), divisor, new(big.Int))
+	return Bytes(n.Int64()), remainder.Sign() == 0 && n.IsInt64()
 }
 
 // String formats b in the largest unit that divides it exactly. parseBytes accepts the result.

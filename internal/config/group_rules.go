@@ -18,10 +18,10 @@ import (
 	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
-// ruleKind holds what differs between the rules for groups and the rules for topics.
+// ruleKind holds what differs between the rules for groups, topics and brokers.
 type ruleKind struct {
 	section string
-	// objectiveKey is the key of the objective, and objective returns its field.
+	// objectiveKey is the key of the objective, and objective returns its field. Brokers have neither an objective nor labels.
 	objectiveKey string
 	objective    func(*grouprules.Rule) **time.Duration
 	// reservedLabel is reserved in addition to reservedLabels. Released group rules may have a label named topic.
@@ -29,9 +29,25 @@ type ruleKind struct {
 }
 
 var (
-	groupRules = &ruleKind{"groups", "max-lag", func(r *grouprules.Rule) **time.Duration { return &r.MaxLag }, ""}
-	topicRules = &ruleKind{"topics", "max-silence", func(r *grouprules.Rule) **time.Duration { return &r.MaxSilence }, "topic"}
+	groupRules  = &ruleKind{"groups", "max-lag", func(r *grouprules.Rule) **time.Duration { return &r.MaxLag }, ""}
+	topicRules  = &ruleKind{"topics", "max-silence", func(r *grouprules.Rule) **time.Duration { return &r.MaxSilence }, "topic"}
+	brokerRules = &ruleKind{section: "brokers"}
 )
+
+func (k *ruleKind) keys() []string {
+	if k == brokerRules {
+		return []string{"match", "ignore", "until"}
+	}
+	return []string{"match", "labels", k.objectiveKey, "ignore", "until"}
+}
+
+// objectiveOf returns nil if a rule sets no objective.
+func (k *ruleKind) objectiveOf(r *grouprules.Rule) *time.Duration {
+	if k.objective == nil {
+		return nil
+	}
+	return *k.objective(r)
+}
 
 func (k *ruleKind) settingKey() string { return k.section + ".rules" }
 
@@ -50,7 +66,7 @@ var reservedLabels = []string{
 	"alertname", "broker", "cluster", "group", "instance", "job", "kafka_cluster", "kind", "le", "quantile", "severity",
 }
 
-// ruleList is the value of groups.rules or topics.rules. In a flag or an environment variable, it is YAML or JSON text.
+// ruleList is the value of groups.rules, topics.rules or brokers.rules. In a flag or an environment variable, it is YAML or JSON text.
 type ruleList struct {
 	target *[]grouprules.Rule
 	kind   *ruleKind
@@ -115,11 +131,14 @@ func (l *ruleList) node() *yaml.Node {
 			}
 			add(rule, "labels", labels)
 		}
-		if objective := *l.kind.objective(&r); objective != nil {
+		if objective := l.kind.objectiveOf(&r); objective != nil {
 			add(rule, l.kind.objectiveKey, textNode(durationText(*objective)))
 		}
 		if r.Ignore != nil {
 			add(rule, "ignore", &yaml.Node{Kind: yaml.ScalarNode, Value: strconv.FormatBool(*r.Ignore)})
+		}
+		if !r.Until.IsZero() {
+			add(rule, "until", textNode(r.Until.Format(time.RFC3339)))
 		}
 		list.Content = append(list.Content, rule)
 	}
@@ -168,7 +187,7 @@ func (p *ruleParser) entries(mapping *yaml.Node, visit func(key, value *yaml.Nod
 }
 
 func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
-	ruleKeys, objective := []string{"match", "labels", p.kind.objectiveKey, "ignore"}, p.kind.objective(&r)
+	ruleKeys := p.kind.keys()
 	if n.Kind != yaml.MappingNode {
 		p.fail(n, "expected a mapping with the keys %s", humanize.And(ruleKeys))
 		return r
@@ -190,7 +209,9 @@ func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
 		case key.Value == "match":
 			r.Match = p.match(value)
 		case key.Value == p.kind.objectiveKey:
-			*objective = p.objective(key, value)
+			*p.kind.objective(&r) = p.objective(key, value)
+		case key.Value == "until":
+			r.Until = p.until(value)
 		default:
 			r.Ignore = new(bool)
 			p.scalar(key, value, boolean(r.Ignore))
@@ -200,7 +221,11 @@ func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
 	case len(p.problems) > before: // the problem may explain what is missing
 	case r.Match == nil:
 		p.fail(n, "match is required; use .* to match all %s", p.kind.section)
-	case len(r.Labels) == 0 && *objective == nil && r.Ignore == nil:
+	case !r.Until.IsZero() && r.Ignore == nil:
+		p.fail(n, "until only ends ignore; add ignore: true")
+	case p.kind == brokerRules && (r.Ignore == nil || *r.Ignore && r.Until.IsZero()):
+		p.fail(n, "a broker can only be ignored for a limited time; set ignore: true and until")
+	case len(r.Labels) == 0 && p.kind.objectiveOf(&r) == nil && r.Ignore == nil:
 		p.fail(n, "the rule has no effect; set labels, %s or ignore", p.kind.objectiveKey)
 	}
 	return r
@@ -213,6 +238,15 @@ func (p *ruleParser) objective(key, n *yaml.Node) *time.Duration {
 		p.fail(n, "%s is %q; expected at least 1s, or 0 for no objective", key.Value, n.Value)
 	}
 	return d
+}
+
+// until requires a date and a zone, so that the rule ends at the same time on every instance and after every restart.
+func (p *ruleParser) until(n *yaml.Node) time.Time {
+	t, err := time.Parse(time.RFC3339, n.Value)
+	if err != nil {
+		p.fail(n, "until is %q; expected a time with a zone (RFC 3339), such as 2027-03-01T22:00:00Z", n.Value)
+	}
+	return t.UTC()
 }
 
 func (p *ruleParser) scalar(key, n *yaml.Node, v value) {
@@ -238,6 +272,8 @@ func (p *ruleParser) match(n *yaml.Node) *regexp.Regexp {
 	if err != nil {
 		p.fail(n, "match is %q; expected a regular expression (RE2), such as ^payments-: %s", n.Value,
 			strings.TrimPrefix(err.Error(), "error parsing regexp: "))
+	} else if p.kind == brokerRules {
+		re.Longest() // 1|12 must match all of 12
 	}
 	return re
 }
@@ -272,7 +308,7 @@ func (p *ruleParser) labels(n *yaml.Node) map[string]string {
 	return labels
 }
 
-// rulesError is a problem with the value of groups.rules or topics.rules.
+// rulesError is a problem with a list of rules.
 type rulesError struct{ error }
 
 // OnlyRulesInvalid reports whether err, an error of Load or of a RulesFile, concerns nothing but the rules.
@@ -284,18 +320,23 @@ func OnlyRulesInvalid(err error) bool {
 	return is
 }
 
-// Rules holds the values of groups.rules and topics.rules.
-type Rules struct{ Groups, Topics []grouprules.Rule }
+// Rules holds the values of groups.rules, topics.rules and brokers.rules.
+type Rules struct{ Groups, Topics, Brokers []grouprules.Rule }
+
+// InEffect returns the rules as they apply at the given time.
+func (r Rules) InEffect(now time.Time) Rules {
+	return Rules{grouprules.InEffect(r.Groups, now), grouprules.InEffect(r.Topics, now), grouprules.InEffect(r.Brokers, now)}
+}
 
 // List returns the rules in the form that matches names, or nil if there are none.
-func (r Rules) List() *grouprules.List { return grouprules.NewWithTopics(r.Groups, r.Topics) }
+func (r Rules) List() *grouprules.List { return grouprules.NewForAll(r.Groups, r.Topics, r.Brokers) }
 
-// Rules returns the rules for groups and topics.
-func (c *Config) Rules() Rules { return Rules{c.Groups.Rules, c.Topics.Rules} }
+// Rules returns the rules for groups, topics and brokers.
+func (c *Config) Rules() Rules { return Rules{c.Groups.Rules, c.Topics.Rules, c.Brokers.Rules} }
 
 // RuleHints describes the valid rules that probably do not do what their author meant.
 func (c *Config) RuleHints() []string {
-	hints := append(groupRules.hints(c.Groups.Rules), topicRules.hints(c.Topics.Rules)...)
+	hints := slices.Concat(groupRules.hints(c.Groups.Rules), topicRules.hints(c.Topics.Rules), brokerRules.hints(c.Brokers.Rules))
 	switch {
 	case len(c.Topics.Rules) == 0:
 	case !c.Topics.Traffic:
@@ -353,12 +394,12 @@ func (f *RulesFile) Poll() (rules Rules, isNew bool, err error) {
 	return c.Rules(), true, err
 }
 
-// RulesFromEnvironment returns the rules in KRAFTSIDE_GROUPS_RULES, for commands that read files. Those see no traffic, so
+// RulesFromEnvironment returns the rules in KRAFTSIDE_GROUPS_RULES that apply now, for commands that read files. Those see no traffic, so
 // topic rules do not apply. getenv is os.Getenv.
 func RulesFromEnvironment(getenv func(string) string) (rules []grouprules.Rule, err error) {
 	name := variable(groupRules.settingKey())
 	if err := (&ruleList{&rules, groupRules}).set([]string{unquoted(getenv(name))}); err != nil {
 		return nil, fmt.Errorf("%s %w", name, err)
 	}
-	return rules, nil
+	return grouprules.InEffect(rules, time.Now()), nil
 }

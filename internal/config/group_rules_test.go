@@ -132,3 +132,29 @@ func TestTopicRules(t *testing.T) {
 		require.True(t, OnlyRulesInvalid(err))
 	}
 }
+
+func TestIgnoreRulesEnd(t *testing.T) {
+	const file = "brokers: {rules: [{match: 1|12, ignore: true, until: 2027-03-01T23:00:00+01:00}]}\n" +
+		"groups: {rules: [{match: g, labels: {team: a}, ignore: true, until: 2027-03-01T22:00:00Z}]}"
+	c, err := load(t, file, nil, "--kafka.bootstrap=a:1")
+	require.NoError(t, err)
+	end := time.Date(2027, 3, 1, 22, 0, 0, 0, time.UTC)
+	before, after := c.Rules().InEffect(end.Add(-time.Second)).List(), c.Rules().InEffect(end).List()
+	require.True(t, before.IgnoresBroker(1) && before.IgnoresBroker(12) && before.For("g").Ignore)
+	require.False(t, before.IgnoresBroker(13) || before.IgnoresBroker(21) || after.IgnoresBroker(1))
+	require.Equal(t, grouprules.Settings{Labels: map[string]string{"team": "a"}}, after.For("g"))
+
+	again, err := load(t, file, nil, "--kafka.bootstrap=a:1", "--brokers.rules="+shown(&ruleList{&c.Brokers.Rules, brokerRules}))
+	require.NoError(t, err)
+	require.Equal(t, c.Brokers.Rules, again.Brokers.Rules)
+
+	for rules, want := range map[string]string{
+		"brokers: {rules: [{match: 1, ignore: true}]}":                            "set ignore: true and until",
+		"brokers: {rules: [{match: 1, labels: {team: a}}]}":                       "unknown key labels",
+		"brokers: {rules: [{match: 1, ignore: true, until: 2h}]}":                 "expected a time with a zone",
+		"groups: {rules: [{match: g, max-lag: 1h, until: 2027-03-01T22:00:00Z}]}": "until only ends ignore",
+	} {
+		_, err := load(t, rules, nil, "--kafka.bootstrap=a:1")
+		require.ErrorContains(t, err, want)
+	}
+}

@@ -27,7 +27,8 @@ func (h *HTTP) settings() []setting {
 	return []setting{
 		{"listen", address(&h.Listen), "address to listen on; omit the host to listen on all interfaces"},
 		{"token-file", filePath(&h.TokenFile), "file of bearer tokens, one per line. " +
-			"Any of them grants full read access. The first is used for requests to peers"},
+			"Any of them grants full read access. " +
+			"The first encrypts and authenticates the requests to peers. The file may appear after the start"},
 		{"tls.cert-file", filePath(&t.CertFile), "PEM file of the server certificate; enables TLS"},
 		{"tls.key-file", filePath(&t.KeyFile), "PEM file of the certificate's unencrypted private key"},
 		{"tls.client-ca-file", filePath(&t.ClientCAFile),
@@ -35,8 +36,8 @@ func (h *HTTP) settings() []setting {
 		{"allow-anonymous", boolean(&h.AllowAnonymous),
 			"grant full read access to any client that can reach the server"},
 		{"trust-loopback", boolean(&h.TrustLoopback),
-			"grant full read access to clients on 127.0.0.1 and ::1 without credentials; " +
-				"set to false if a service mesh or another proxy connects from those addresses"},
+			"grant full read access without credentials to clients on 127.0.0.1 and ::1 that run as root or as kraftside's user; " +
+				"set to false if a proxy on this host runs as one of those users"},
 		{"trace-url",
 			checked(&h.TraceURL, "TEMPLATE", "an http:// or https:// URL that contains {traceId}", isTraceURL),
 			"URL template for trace links in the web UI, with {traceId} as the placeholder: " +

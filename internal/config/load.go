@@ -82,6 +82,9 @@ func (c *Config) Readable() error {
 		}
 		seen[name] = true
 		f, err := os.Open(path)
+		if s.key == "http.token-file" && errors.Is(err, os.ErrNotExist) {
+			continue // the server starts without it, and warns until it appears
+		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 			continue
@@ -153,7 +156,7 @@ func (l *Loader) read(environ []string) (*Config, map[string]Origin, error) {
 		c.Kafka.IsFromChart, c.Controllers.IsFromChart = k.isFromChart, k.isFromChart
 		// A pipe cannot be read twice.
 		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
-			c.Groups.RulesFile, c.Topics.RulesFile = file, file
+			c.Groups.RulesFile, c.Topics.RulesFile, c.Brokers.RulesFile = file, file, file
 		}
 	}
 	err := errors.Join(fileErr, envErr, k.loadEnvironment(env), k.loadFlags(l.flags), k.loadCommandConfig(&c.Kafka))
@@ -162,6 +165,9 @@ func (l *Loader) read(environ []string) (*Config, map[string]Origin, error) {
 	}
 	if k.overridesFile(topicRules.settingKey()) {
 		c.Topics.RulesFile = ""
+	}
+	if k.overridesFile(brokerRules.settingKey()) {
+		c.Brokers.RulesFile = ""
 	}
 	return c, k.origins, err
 }

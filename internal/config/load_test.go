@@ -86,7 +86,9 @@ var samples = map[string][2]string{
 
 func samplesOf(v value) ([2]string, bool) {
 	some, ok := samples[v.form()]
-	if rules, isRules := v.(*ruleList); isRules {
+	if rules, isRules := v.(*ruleList); isRules && rules.kind == brokerRules {
+		some[0], some[1] = "[{match: a, ignore: false}]", "[{match: b, ignore: false}, {match: c, ignore: false}]"
+	} else if isRules {
 		some[0] = strings.Replace(some[0], "max-lag", rules.kind.objectiveKey, 1)
 	}
 	return some, ok
@@ -204,7 +206,7 @@ func TestEffective(t *testing.T) {
 		require.NoError(t, err)
 		again, err := load(t, text, nil)
 		require.NoError(t, err, text)
-		again.Groups.RulesFile, again.Topics.RulesFile = "", "" // not settings
+		again.Groups.RulesFile, again.Topics.RulesFile, again.Brokers.RulesFile = "", "", "" // not settings
 		require.Equal(t, c, again, text)
 	}
 	require.Greater(t, valid, sampling.Pick(100, 20))

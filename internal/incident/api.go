@@ -25,7 +25,7 @@ func ToAPI(i *Incident, now time.Time) api.Incident {
 			LostMessages: i.Impact.Lost, RepeatedMessages: i.Impact.Repeated, Groups: i.Impact.Groups,
 		},
 		Subject: subject.ToAPI(i.Subject), ExplainedBy: subject.FindingToAPI(i.ExplainedBy()),
-		ClosedAt: api.TimeOf(i.ClosedAt), Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
+		ClosedAt: api.TimeOf(i.ClosedAt), Reconstructed: i.Reconstructed, AlertKind: i.AlertKind, Abridged: i.IsAbridged,
 		Cause: i.Peak.Cause, SharedID: i.Peak.SharedID, AfterRepair: i.Peak.IsAfterRepair,
 	}
 	out.Finding.Subject, out.Finding.Evidence = out.Subject, shortanswer.Join(i.Peak.Evidence, i.Peak.Alternatives)
@@ -47,7 +47,7 @@ func FromAPI(i *api.Incident) *Incident {
 			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,
 			Lost: i.Impact.LostMessages, Repeated: i.Impact.RepeatedMessages, Groups: i.Impact.Groups,
 		},
-		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind,
+		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind, IsAbridged: i.Abridged,
 	}
 	if i.End != nil {
 		out.End = int64(*i.End)

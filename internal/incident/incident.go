@@ -67,6 +67,8 @@ type Incident struct {
 
 	// Reconstructed is set if the incident was derived from the logs afterward, without consumer lag.
 	Reconstructed bool `cbor:"Reconstructed,omitempty"`
+	// IsAbridged is set if every observation of the incident was: see Observation.IsAbridged.
+	IsAbridged bool `cbor:"IsAbridged,omitempty"`
 	// AlertKind is the kind with which the incident was first sent as a notification, or empty.
 	AlertKind string `cbor:"AlertKind,omitempty"`
 	// Unchecked is the number of conditions that went unchecked when the problem was last seen. A later diagnosis that
@@ -231,5 +233,6 @@ func merge(first, earlier, latest *Incident) *Incident {
 	out.tell(earlier, latest)
 	out.Impact, out.Stalls = earlier.Impact.Max(latest.Impact), mergeStalls(earlier.Stalls, latest.Stalls)
 	out.SeenAt, out.Reconstructed = max(earlier.SeenAt, latest.SeenAt), earlier.Reconstructed && latest.Reconstructed
+	out.IsAbridged = earlier.IsAbridged && latest.IsAbridged
 	return &out
 }

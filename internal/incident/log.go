@@ -12,10 +12,12 @@ import (
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 )
 
-// These limits bound a Log to a few MiB. The oldest ended incidents are dropped first.
+// These limits bound the size of a Log. The oldest ended incidents are dropped first. Abridged incidents have their own limit, so that
+// one large outage cannot displace all others.
 const (
 	maxPerSubject = 20
 	maxIncidents  = 5000
+	maxAbridged   = 20_000
 )
 
 // Log holds the retained incidents of all subjects. It is safe for concurrent use. The zero value is empty, and Of, All and
@@ -23,7 +25,6 @@ const (
 type Log struct {
 	mu        sync.Mutex
 	bySubject map[subject.ID][]*Incident // newest first; neither the slices nor their elements are modified
-	count     int
 	// unsaved holds the incidents that differ from their rows, by RowKey. The value is nil for a dropped incident.
 	unsaved map[string]*Incident
 	// isUrgent is set if an unsaved incident has started, ended or entered another phase.
@@ -137,7 +138,7 @@ func (l *Log) put(i *Incident) {
 	list := slices.Clone(l.bySubject[i.About()])
 	at := slices.IndexFunc(list, func(old *Incident) bool { return old.ID == i.ID })
 	if at < 0 {
-		list, l.count, l.isUrgent = append(list, i), l.count+1, true
+		list, l.isUrgent = append(list, i), true
 	} else {
 		old := list[at]
 		entersPhase := old.Phases[len(old.Phases)-1].At != i.Phases[len(i.Phases)-1].At
@@ -152,7 +153,6 @@ func (l *Log) put(i *Incident) {
 
 func (l *Log) remove(i *Incident) {
 	list := slices.DeleteFunc(slices.Clone(l.bySubject[i.About()]), func(old *Incident) bool { return old.ID == i.ID })
-	l.count -= len(l.bySubject[i.About()]) - len(list)
 	if l.bySubject[i.About()], l.unsaved[i.RowKey()] = list, nil; len(list) == 0 {
 		delete(l.bySubject, i.About())
 	}
@@ -177,9 +177,12 @@ func (l *Log) Expire(before int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	maps.DeleteFunc(l.onsets, func(_ subject.ID, of []onset) bool { return of[0].last < before })
-	for _, i := range all {
-		if i.SeenAt < before || l.count > maxIncidents {
+	room := map[bool]int{false: maxIncidents, true: maxAbridged} // by IsAbridged
+	for _, i := range slices.Backward(all) {
+		if i.SeenAt < before || room[i.IsAbridged] == 0 {
 			l.remove(i)
+		} else {
+			room[i.IsAbridged]--
 		}
 	}
 }

@@ -37,6 +37,8 @@ type Observation struct {
 	NumUnchecked int
 	// IsSteady is set for a healthy group whose diagnosis is reused. Its informational symptoms and unchecked conditions may be omitted.
 	IsSteady bool
+	// IsAbridged is set if no cause was sought, because another group of the same cohort serves as the example.
+	IsAbridged bool
 }
 
 // About returns the subject of the diagnosis.

@@ -94,6 +94,10 @@ func TestBranches(t *testing.T) {
 		got, err := r.files(values)
 		require.NoError(t, err, name)
 		require.Equal(t, want, got, "the branch markers must not change the output")
+		connected := *r
+		connected.connect(t, strimziPolicy, strimziPod, `{kind: Pod, metadata: {}}`)
+		_, err = connected.files(values)
+		require.NoError(t, err, name)
 	}
 	var missed []string
 	for i, branch := range branches {

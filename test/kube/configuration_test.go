@@ -110,15 +110,16 @@ func TestNotifySettings(t *testing.T) {
 
 // Secrets and extra volumes are mounted. The state can be stored on an existing pod volume or on a volume claim.
 func TestVolumes(t *testing.T) {
+	const token = "/etc/kraftside-secrets/ks-kraftside-peers"
 	for values, want := range map[string]string{
-		`{cluster: prod, secrets: [login, "ca.crt"]}`: "kraftside-config kraftside-secret-0 kraftside-secret-1 kraftside-state;" +
-			" /etc/kraftside /etc/kraftside-secrets/login /etc/kraftside-secrets/ca.crt /var/lib/kraftside",
+		`{cluster: prod, secrets: [login, "ca.crt"]}`: "kraftside-config kraftside-secret-0 kraftside-secret-1 kraftside-secret-2 kraftside-state;" +
+			" /etc/kraftside /etc/kraftside-secrets/login /etc/kraftside-secrets/ca.crt " + token + " /var/lib/kraftside",
 		`{cluster: prod, secrets: [shared, login], peers: {tokenSecret: shared}}`: "kraftside-config kraftside-secret-0 kraftside-secret-1 kraftside-state;" +
 			" /etc/kraftside /etc/kraftside-secrets/shared /etc/kraftside-secrets/login /var/lib/kraftside",
-		`{cluster: prod, state: {kind: volume, volume: strimzi-tmp, subPath: kraftside}}`: "kraftside-config; /etc/kraftside /var/lib/kraftside",
-		`{cluster: prod, state: {kind: claim, storageClass: fast}}`:                       "kraftside-config kraftside-state; /etc/kraftside /var/lib/kraftside",
-		`{cluster: prod, extraVolumes: [{name: mine, emptyDir: {}}], extraVolumeMounts: [{name: mine, mountPath: /mine}]}`: "kraftside-config kraftside-state mine;" +
-			" /etc/kraftside /var/lib/kraftside /mine",
+		`{cluster: prod, state: {kind: volume, volume: strimzi-tmp, subPath: kraftside}}`: "kraftside-config kraftside-secret-0; /etc/kraftside " + token + " /var/lib/kraftside",
+		`{cluster: prod, state: {kind: claim, storageClass: fast}}`:                       "kraftside-config kraftside-secret-0 kraftside-state; /etc/kraftside " + token + " /var/lib/kraftside",
+		`{cluster: prod, extraVolumes: [{name: mine, emptyDir: {}}], extraVolumeMounts: [{name: mine, mountPath: /mine}]}`: "kraftside-config kraftside-secret-0 kraftside-state mine;" +
+			" /etc/kraftside " + token + " /var/lib/kraftside /mine",
 	} {
 		before := brokerPod(t, "strimzi")
 		pod := newPolicy(t, values).admit(t, before.DeepCopy())

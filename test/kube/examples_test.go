@@ -15,6 +15,7 @@ func TestExamples(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, folders, 7, "one example per flavor, plus standalone and first-hour")
 	r := newRenderer(t)
+	r.connect(t, strimziPolicy, strimziPod)
 	for _, folder := range folders {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			values, err := os.ReadFile(filepath.Join(folder, "values.yaml"))

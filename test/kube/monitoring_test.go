@@ -42,7 +42,7 @@ func TestRules(t *testing.T) {
 		page := fmt.Sprintf("docs/runbooks/%s.md", r["alert"])
 		require.Equal(t, "https://github.com/kraftside/kraftside/blob/main/"+page, annotations["runbook_url"])
 		require.FileExists(t, "testdata/"+page)
-		require.Contains(t, []any{"page", "ticket", "info"}, r["labels"].(map[string]any)["severity"])
+		require.Contains(t, []any{"critical", "warning", "info"}, r["labels"].(map[string]any)["severity"])
 	}
 	require.Equal(t, []string{
 		"KraftsidePartitionsLeaderless", "KraftsidePartitionsUnderMinIsr", "KraftsideBrokerDown",

@@ -31,10 +31,15 @@ var (
 // network is the set of NetworkPolicies in the "kafka" namespace.
 type network []networkingv1.NetworkPolicy
 
-func newNetwork(t *testing.T, values string) (all network) {
+func newNetwork(t *testing.T, values string) network {
 	t.Helper()
 	objects, err := render(t, values)
 	require.NoError(t, err)
+	return networkOf(t, objects)
+}
+
+func networkOf(t *testing.T, objects []object) (all network) {
+	t.Helper()
 	for _, o := range objects {
 		if o.kind() == "NetworkPolicy" {
 			var p networkingv1.NetworkPolicy
@@ -121,7 +126,7 @@ func (n network) holds(t *testing.T, flows ...flow) {
 // On Strimzi broker pods, Prometheus and the other sidecars can reach the HTTP port. Only the peers in adminFrom can
 // reach the Admin API endpoint.
 func TestNetworkOfBrokers(t *testing.T) {
-	n := newNetwork(t, `{cluster: prod, networkPolicy: {enabled: true, adminFrom: [{podSelector: {matchLabels: {app: kafka-ui}}}]}}`)
+	n := newNetwork(t, `{cluster: prod, networkPolicy: {enabled: true, brokersIsolated: true, adminFrom: [{podSelector: {matchLabels: {app: kafka-ui}}}]}}`)
 	require.Len(t, n, 1)
 	require.Equal(t, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}, n[0].Spec.PolicyTypes, "the chart must not restrict broker egress")
 	n.holds(t,
@@ -134,14 +139,14 @@ func TestNetworkOfBrokers(t *testing.T) {
 
 // When kraftside reads from the controller quorum, the chart adds the rules that Strimzi's own policies lack.
 func TestNetworkOfStrimzi(t *testing.T) {
-	const values = `{cluster: prod, source: quorum, kafka: {bootstrap: ["b:9092", "b:9091"], controllers: ["c:9090"]}, networkPolicy: {enabled: true}`
+	const values = `{cluster: prod, source: quorum, kafka: {bootstrap: ["b:9092", "b:9091"], controllers: ["c:9090"]}, networkPolicy: {enabled: true, brokersIsolated: true}`
 	newNetwork(t, values+`}`).holds(t,
 		flow{broker, controller, 9090, true}, flow{broker, broker, 9091, true}, flow{client, controller, 9090, false}, flow{standalone, controller, 9090, false})
 	both := newNetwork(t, values+`, standalone: {enabled: true}}`)
 	both.holds(t,
 		flow{broker, controller, 9090, true}, flow{standalone, controller, 9090, true}, flow{standalone, broker, 9092, true},
 		flow{standalone, broker, 9091, true}, flow{client, controller, 9090, false}, flow{client, broker, 9091, false}, flow{standalone, controller, 22, false})
-	alone := newNetwork(t, `{cluster: prod, injection: {mode: none}, standalone: {enabled: true}, kafka: {bootstrap: ["b:9091"], controllers: ["c:9090"]}, networkPolicy: {enabled: true}}`)
+	alone := newNetwork(t, `{cluster: prod, injection: {mode: none}, standalone: {enabled: true}, kafka: {bootstrap: ["b:9091"], controllers: ["c:9090"]}, networkPolicy: {enabled: true, brokersIsolated: true}}`)
 	alone.holds(t, flow{standalone, controller, 9090, true}, flow{standalone, broker, 9091, true}, flow{broker, controller, 9090, false})
 	require.Len(t, newNetwork(t, `{cluster: prod, injection: {mode: none}, standalone: {enabled: true}, kafka: {bootstrap: ["b:9091"], controllers: ["c:9090"]}, networkPolicy: {enabled: true, brokersIsolated: false}}`),
 		1, "brokers without a network policy are left unrestricted")
@@ -177,7 +182,6 @@ func TestNetworkOfStandalone(t *testing.T) {
 func TestNetworkOfBitnami(t *testing.T) {
 	const values = `{cluster: prod, flavour: bitnami, networkPolicy: {enabled: true`
 	pod := end{"kafka", brokerPod(t, "bitnami").Labels}
-	newNetwork(t, values+`}}`).holds(t, flow{prometheus, pod, 9464, true}, flow{pod, pod, 9464, true}, flow{client, pod, 9464, false})
-	_, err := render(t, values+`, brokersIsolated: false}}`)
-	require.ErrorContains(t, err, "would cut the brokers off from their clients")
+	newNetwork(t, values+`, brokersIsolated: true}}`).holds(t, flow{prometheus, pod, 9464, true}, flow{pod, pod, 9464, true}, flow{client, pod, 9464, false})
+	require.Empty(t, newNetwork(t, values+`, brokersIsolated: false}}`))
 }

@@ -100,7 +100,7 @@ func TestStandaloneEgress(t *testing.T) {
 
 // Without controller addresses, the chart grants no access to Strimzi's controllers or to the metadata log.
 func TestStandaloneWithoutControllersOnStrimzi(t *testing.T) {
-	const values = bootstrapOnly + `cluster: prod, standalone: {enabled: true}, networkPolicy: {enabled: true},
+	const values = bootstrapOnly + `cluster: prod, standalone: {enabled: true}, networkPolicy: {enabled: true, brokersIsolated: true},
 	  kafkaUser: {enabled: true}}`
 	n := newNetwork(t, values)
 	n.holds(t, flow{standalone, broker, 9092, true}, flow{standalone, broker, 9091, false})

@@ -99,7 +99,7 @@ func TestRatherWithout(t *testing.T) {
 		require.Equal(t, pod, newPolicy(t, valuesWith(t, "strimzi", c.values)).admit(t, pod.DeepCopy()), name)
 	}
 	pod, _ := unusual(t, map[string]any{"state": map[string]any{"kind": "volume", "volume": "data-1", "subPath": "kraftside"}}, func(*corev1.Pod) {})
-	require.Len(t, pod.Spec.Volumes, 4)
+	require.Len(t, pod.Spec.Volumes, 5)
 }
 
 // All ConfigMaps and Secrets that the sidecar refers to are optional, regardless of the chart values.
@@ -133,7 +133,7 @@ func TestNothingIsWaitedFor(t *testing.T) {
 			}
 		}
 	}
-	require.Equal(t, 4, seen, "configuration, login, x and y")
+	require.Equal(t, 5, seen, "configuration, login, the token, x and y")
 }
 
 // of returns field(source), or nil if source is nil.

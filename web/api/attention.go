@@ -12,8 +12,11 @@ type Attention struct {
 	Explained int `json:"explained,omitempty"`
 	// Groups lists the 10 most urgent groups. Up to a total of 50, it also lists every group with a critical finding, and up to
 	// 10 groups with a warning whose lag is growing. Within a severity, groups that have lost messages come first. Next are
-	// warnings about a growing lag, the groups with the most affected messages, and the oldest problems.
+	// warnings about a growing lag, the groups with the most affected messages, and the oldest problems. Of a [Cohort], it lists
+	// only the example.
 	Groups []GroupFinding `json:"groups"`
+	// Onsets lists the 100 largest sets of groups whose problems began together, however small. It is present only with `local=true`.
+	Onsets []Cohort `json:"onsets,omitempty"`
 }
 
 // GroupFinding is a group with its most severe finding.
@@ -26,5 +29,7 @@ type GroupFinding struct {
 	LagMessages int64 `json:"lagMessages,omitempty"`
 	// LagIsGrowing is true if the group is stalled or falling behind while producers write.
 	LagIsGrowing bool `json:"lagIsGrowing,omitempty"`
+	// Cohort is present if the group is the example of many groups whose problems began together.
+	Cohort *Cohort `json:"cohort,omitempty"`
 	Finding
 }

@@ -62,8 +62,8 @@ type Finding struct {
 	Place string `json:"place,omitempty" cbor:"Place,omitempty"`
 	// PlaceEvidence gives the reason for the place, unless the summary does. Its wording may change.
 	PlaceEvidence string `json:"placeEvidence,omitempty" cbor:"-"`
-	// Exception is the first line of a failed Kafka Connect task's stack trace, if its status topic is read. It may quote a
-	// message or a credential. It is absent in a list of groups.
+	// Exception names the classes of a failed Kafka Connect task's exception and of its root cause, if the status topic is read. It is
+	// absent in a list of groups.
 	Exception string `json:"exception,omitempty" cbor:"-"`
 	// Remedy says what to do: a fix if that is harmless whatever the cause, and otherwise a check. Its wording may change.
 	Remedy string `json:"remedy,omitempty" cbor:"Remedy,omitempty"`

@@ -71,6 +71,10 @@ type Incident struct {
 	Reconstructed bool `json:"reconstructed,omitempty"`
 	// AlertKind is the kind label of the incident's notifications. It is absent if none was sent.
 	AlertKind string `json:"alertKind,omitempty"`
+	// Cohort is present if the incident stands for those of many groups that began together, which the list omits.
+	Cohort *Cohort `json:"cohort,omitempty"`
+	// Abridged is true if no cause was sought for this group, because another group of its [Cohort] served as the example.
+	Abridged bool `json:"abridged,omitempty"`
 }
 
 // IncidentPhase is a period in which an incident's leading finding had one kind, severity and cause. It lasts until the next

@@ -54,8 +54,8 @@ const overview = "The read-only API of a kraftside instance. Any instance respon
 	"Releases add fields and enumerated values, so clients must ignore the ones that they do not know. " +
 	"Human-readable text may be reworded. Fields that end in `Ms` are durations in milliseconds, and 64-bit hashes " +
 	"are signed decimal strings. Every GET route also accepts HEAD, and unknown query parameters are ignored.\n\n" +
-	"By default, clients on the instance's host need no credentials. See `http.trust-loopback` and " +
-	"`http.allow-anonymous`."
+	"By default, clients on the instance's host need no credentials if they run as root or as the instance's user. " +
+	"See `http.trust-loopback` and `http.allow-anonymous`."
 
 func newDocument(t *testing.T) *openapi3.T {
 	s := newSchemas(t)

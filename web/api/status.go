@@ -14,6 +14,8 @@ type Status struct {
 	Ready bool `json:"ready"`
 	// Reasons lists why the instance is not ready.
 	Reasons []Reason `json:"reasons,omitempty"`
+	// NoReceiver is true if the instance runs continuously without a receiver for notifications, so that it pages nobody.
+	NoReceiver bool `json:"noReceiver,omitempty"`
 	// Access describes what the cluster lets the instance read. It is absent if both logs are configured as sources, and
 	// until a broker has responded.
 	Access *Access `json:"access,omitempty"`
@@ -43,6 +45,8 @@ type Status struct {
 	Attention *Attention `json:"attention,omitempty"`
 	// IgnoredGroups lists up to 10 groups that would be critical if a group rule did not ignore them, sorted by ID.
 	IgnoredGroups []string `json:"ignoredGroups,omitempty"`
+	// IgnoreRules lists this instance's rules that ignore brokers, topics or groups now, in that order.
+	IgnoreRules []IgnoreRule `json:"ignoreRules,omitempty"`
 	// Lag summarizes consumer lag. It is absent if no instance reports lag.
 	Lag *LagStatus `json:"lag,omitempty"`
 	// RecentChanges lists the last 5 metadata changes, newest first.
@@ -209,4 +213,14 @@ func (s *Status) Peer(broker kafka.NodeID, host string) PeerStatus {
 		}
 	}
 	return p
+}
+
+// IgnoreRule is a rule in the configuration that keeps the problems of some subjects from being sent.
+type IgnoreRule struct {
+	// Kind is "broker", "topic" or "group".
+	Kind string `json:"kind"`
+	// Match is the regular expression that selects the subjects.
+	Match string `json:"match"`
+	// Until is when the rule ends. It is absent if the rule has no end.
+	Until Time `json:"until,omitzero"`
 }

@@ -5,4 +5,4 @@ kafka:
   bootstrap: [prod-kafka-bootstrap:9093]
 standalone: {enabled: true}
 kafkaUser: {enabled: true}
-networkPolicy: {enabled: true}
+networkPolicy: {enabled: true, brokersIsolated: true}

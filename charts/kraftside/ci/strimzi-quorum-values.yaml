@@ -13,4 +13,5 @@ monitoring:
     labels: {release: prometheus}
 networkPolicy:
   enabled: true
+  brokersIsolated: true
 image: {repository: registry.example.com/kraftside}

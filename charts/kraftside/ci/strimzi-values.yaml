@@ -23,4 +23,5 @@ monitoring:
     page: https://tools.example/kraftside/
 networkPolicy:
   enabled: true
+  brokersIsolated: true
 image: {repository: registry.example.com/kraftside}

@@ -4,28 +4,28 @@
 - alert: KraftsidePartitionsLeaderless
   expr: max by (kafka_cluster) (kraftside_partitions_unhealthy{lacks="leader"}) > 0
   for: 2m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: "{{ $value }} partitions have no leader"
     description: "These partitions are offline, so produce and fetch requests fail. Run: kraftside status"
 - alert: KraftsidePartitionsUnderMinIsr
   expr: max by (kafka_cluster) (kraftside_partitions_unhealthy{lacks="min_isr"}) > 0
   for: 5m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: "{{ $value }} partitions are below min.insync.replicas"
     description: "Producers with acks=all fail. Since Kafka 3.7, consumers receive no new records. On __consumer_offsets, groups cannot commit. Run: kraftside status"
 - alert: KraftsideBrokerDown
   expr: max by (kafka_cluster) (kraftside_brokers_down) > 0
   for: 15m
-  labels: {severity: ticket}
+  labels: {severity: warning}
   annotations:
     summary: "{{ $value }} registered brokers are down"
     description: "Restarting other brokers may be unsafe until these brokers are back. Run: kraftside status"
 - alert: KraftsideDiskFilling
   expr: max by (kafka_cluster, broker) (kraftside_cluster_finding{kind="diskFilling", severity="critical"})
   for: 2m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: "The disk of broker {{ $labels.broker }} is full, or will be within an hour"
     description: "A broker stops when a write fails. Run: kraftside status"
@@ -35,14 +35,14 @@
     max by (kafka_cluster, broker, kind) (kraftside_cluster_finding{kind!="diskFilling", severity="critical"})
       unless on (kafka_cluster) kraftside_partitions_unhealthy{lacks="min_isr"} > 0
   for: 2m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: "{{ with $labels.broker }}Broker {{ . }}{{ else }}The cluster{{ end }} has the critical finding {{ $labels.kind }}"
     description: "Clients are affected, or soon will be. Run: kraftside status"
 - alert: KraftsideClusterWarning
   expr: max by (kafka_cluster, broker, kind) (kraftside_cluster_finding{kind!="brokerDown", severity="warning"})
   for: 15m
-  labels: {severity: ticket}
+  labels: {severity: warning}
   annotations:
     summary: "{{ with $labels.broker }}Broker {{ . }}{{ else }}The cluster{{ end }} has the warning {{ $labels.kind }}"
     description: "The problem has lasted for 15 minutes. Run: kraftside status"
@@ -50,7 +50,7 @@
 - alert: KraftsideTopicCritical
   expr: max by (kafka_cluster, topic, kind) (kraftside_topic_finding{severity="critical"})
   for: 1m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: "Topic {{ $labels.topic }} has the critical finding {{ $labels.kind }}"
     description: "Its messages have stopped. Run: kraftside explain --topic={{ $labels.topic }}"
@@ -59,7 +59,7 @@
     max by (kafka_cluster, group) (kraftside_rebalance_open_seconds) > 600
       and on (kafka_cluster, group) kraftside_group_finding{kind="rebalanceWaiting"}
   for: 2m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: |-
       Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} has been rebalancing for {{ $value | humanizeDuration }}
@@ -70,7 +70,7 @@
     max by (kafka_cluster, group) (kraftside_group_bumps) > 20
       and on (kafka_cluster, group) kraftside_group_finding{kind="rebalanceStorm"}
   for: 5m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: |-
       Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} has rebalanced {{ $value }} times in 15 minutes
@@ -81,7 +81,7 @@
     max by (kafka_cluster, group) (kraftside_group_takeovers) >= 5
       and on (kafka_cluster, group) kraftside_group_finding{kind="instanceIdConflict"}
   for: 2m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: |-
       Static members of group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} have been replaced {{ $value }} times
@@ -92,7 +92,7 @@
     max by (kafka_cluster, group) (kraftside_group_lag_seconds) > 300
       and on (kafka_cluster, group) kraftside_group_finding{severity!="info"}
   for: 10m
-  labels: {severity: ticket}
+  labels: {severity: warning}
   annotations:
     summary: |-
       Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} is {{ $value | humanizeDuration }} behind
@@ -103,7 +103,7 @@
     min by (kafka_cluster, group) (kraftside_group_until_loss_seconds) < 6 * 3600
       and on (kafka_cluster, group) kraftside_group_finding{kind=~"retentionRisk|messagesLost"}
   for: 10m
-  labels: {severity: ticket}
+  labels: {severity: warning}
   annotations:
     summary: |-
       Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} may lose messages in {{ $value | humanizeDuration }}
@@ -114,7 +114,7 @@
     max by (kafka_cluster, group) (kraftside_group_lost_messages) > 0
       and on (kafka_cluster, group) kraftside_group_finding{kind="messagesLost", severity="critical"}
   for: 1m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: |-
       Group {{ $labels.group | reReplaceAll "^-" "\\u002D" | reReplaceAll "\x27" "\\u0027" | reReplaceAll "<" "\\u003C" | reReplaceAll "@" "\\u0040" | reReplaceAll "`" "\\u0060" | reReplaceAll "\\[" "\\u005B" }} had {{ $value }} messages deleted before it committed them
@@ -134,7 +134,7 @@
         * on (instance) group_left (cluster_id) kraftside_cluster_info{scope="local"})
       > count by (cluster_id) (kraftside_cluster_info{scope="local"})
   for: 15m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: A broker of cluster {{ $labels.cluster_id }} has no sidecar
     description: "No sidecar serves the groups that this broker coordinates. Run: kraftside status"
@@ -142,7 +142,7 @@
   # The chart adds a kafka_cluster matcher, so that the sidecars of another cluster do not mask this alert.
   expr: absent(kraftside_ready)
   for: 15m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: Prometheus has no metrics from any kraftside instance of this cluster
     description: "No other kraftside alert can fire for this cluster. Run: kraftside status"
@@ -150,14 +150,14 @@
   # In a crash loop, some scrapes reach a short-lived worker, which does not report the metric.
   expr: max by (kafka_cluster, instance, cause) (max_over_time(kraftside_worker_down[5m])) > 0
   for: 10m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: The instance {{ $labels.instance }} is idle or keeps restarting ({{ $labels.cause }})
     description: "No other kraftside alert can fire for the groups that it serves. Run: curl http://{{ $labels.instance }}/readyz"
 - alert: KraftsideMetadataTailStopped
   expr: max by (kafka_cluster, instance) (kraftside_metadata_lag_seconds) > 60 or max by (kafka_cluster, instance) (kraftside_metadata_problem) > 0
   for: 5m
-  labels: {severity: page}
+  labels: {severity: critical}
   annotations:
     summary: The instance {{ $labels.instance }} is not receiving metadata updates
     description: "Its view of topics and brokers is outdated. Run: curl http://{{ $labels.instance }}/readyz"
@@ -168,14 +168,14 @@
       unless on (instance) (max_over_time(kraftside_worker_down[5m]) > 0 or kraftside_quarantined > 0
         or min_over_time(kraftside_metadata_lag_seconds[5m]) > 60 or min_over_time(kraftside_metadata_problem[5m]) > 0)
   for: 30m
-  labels: {severity: ticket}
+  labels: {severity: warning}
   annotations:
     summary: The instance {{ $labels.instance }} is not ready
     description: "It may miss a problem, or send no notification for it. Run: curl http://{{ $labels.instance }}/readyz"
 - alert: KraftsideDrift
   expr: sum by (kafka_cluster, type) (kraftside_group_verdicts{verdict="drift"}) > 0
   for: 15m
-  labels: {severity: ticket}
+  labels: {severity: warning}
   annotations:
     summary: "{{ $value }} {{ $labels.type }} groups have a hash that contradicts the metadata log"
     description: "A broker and the metadata log disagree about topics or racks. Run: kraftside verify"
@@ -202,7 +202,7 @@
   expr: |-
     max by (kafka_cluster, instance, component) (increase(kraftside_panics_total[15m])) > 0
       or max by (kafka_cluster, instance, component) (kraftside_quarantined) > 0
-  labels: {severity: ticket}
+  labels: {severity: warning}
   annotations:
     summary: The instance {{ $labels.instance }} recovered from a panic in {{ $labels.component }}
     description: "Some results may be unavailable. Run: kraftside status"

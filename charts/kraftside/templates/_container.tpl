@@ -25,6 +25,10 @@ env:
 {{- $resources = dict "requests" (omit $resources.requests "cpu" "memory") }}
 {{- end }}
   - {name: KRAFTSIDE_HTTP_LISTEN, value: ":{{ $v.ports.http }}"}
+{{- /* Running pods follow the ConfigMap, but may not have this Secret mounted. */}}
+{{- with include "kraftside.generatedToken" .root }}
+  - {name: KRAFTSIDE_HTTP_TOKEN_FILE, value: /etc/kraftside-secrets/{{ . }}/token}
+{{- end }}
 {{- /* A log directory records the ID of its node. */}}
 {{- if and (eq .target "policy") (not $dir) }}
   - {name: KRAFTSIDE_NODE_ID, value: "cel:variables.nodeId"}

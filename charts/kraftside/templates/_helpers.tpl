@@ -29,7 +29,17 @@ Broker pods never get that default (see kraftside.validate).
 
 {{/* The names of the Secrets to mount, as a YAML list. */}}
 {{- define "kraftside.secrets" -}}
-{{ concat .Values.secrets (list .Values.peers.tokenSecret (.Values.notify | default dict).secret) | compact | uniq | toYaml }}
+{{ concat .Values.secrets (list .Values.peers.tokenSecret (.Values.notify | default dict).secret (include "kraftside.generatedToken" .)) | compact | uniq | toYaml }}
+{{- end -}}
+
+{{/* The name of the Secret with the sidecars' token, or nothing if there are no sidecars, or the values say how clients authenticate. */}}
+{{- define "kraftside.generatedToken" -}}
+{{- $http := .Values.config.http | default dict -}}
+{{- $isSet := or .Values.peers.tokenSecret (index $http "token-file") (index $http "allow-anonymous") (index ($http.tls | default dict) "client-ca-file") -}}
+{{- range .Values.extraEnv -}}
+{{- if has .name (list "KRAFTSIDE_HTTP_TOKEN_FILE" "KRAFTSIDE_HTTP_ALLOW_ANONYMOUS" "KRAFTSIDE_HTTP_TLS_CLIENT_CA_FILE") }}{{ $isSet = true }}{{ end -}}
+{{- end -}}
+{{- if and (ne .Values.injection.mode "none") (not $isSet) }}{{ include "kraftside.fullname" . }}-peers{{ end -}}
 {{- end -}}
 
 {{/* Policies are cluster-scoped, so the name must be unique across namespaces. */}}

@@ -94,3 +94,10 @@
 {{- fail "notify.alertmanager.urls and notify.alertmanager.urlKey are both set: remove one of them" -}}
 {{- end -}}
 {{- end -}}
+
+{{/* Takes a dict with the networkPolicy values and the result of looking up the policies. */}}
+{{- define "kraftside.requireLookup" -}}
+{{- if and .networkPolicy.enabled (not (hasKey .policies "items")) -}}
+{{- fail "networkPolicy.enabled could cut the brokers off from their clients, and the chart is rendered without access to the cluster, so it cannot check that. If other NetworkPolicies already select the broker pods for ingress, as Strimzi's do by default, set networkPolicy.brokersIsolated to true, and otherwise to false" -}}
+{{- end -}}
+{{- end -}}

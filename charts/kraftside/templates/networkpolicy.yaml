@@ -29,7 +29,6 @@
 {{- end -}}
 {{- end -}}
 
-{{- if .Values.networkPolicy.enabled -}}
 {{- $v := .Values -}}
 {{- $n := $v.networkPolicy -}}
 {{- $injects := ne $v.injection.mode "none" -}}
@@ -37,18 +36,8 @@
 {{- /* Ports are numeric because some network plugins do not resolve the named ports of native sidecars. An empty peer
 list means "deny all" in the values but "allow all" in a NetworkPolicy, so such a rule is omitted. */ -}}
 {{- if $injects -}}
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: {{ include "kraftside.fullname" . }}-brokers
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "kraftside.labels" . | nindent 4 }}
-spec:
-  podSelector:
-    matchLabels:
-      {{- toYaml $brokers | nindent 6 }}
-  policyTypes: [Ingress]
+{{- range fromYamlArray (include "kraftside.isolated" (dict "root" . "labels" $brokers)) -}}
+{{ include "kraftside.ingressPolicy" (dict "root" $ "name" "brokers" "entry" .) }}
   ingress:
     {{- /* Sidecars query each other. */}}
     - from:
@@ -57,9 +46,13 @@ spec:
               {{- toYaml $brokers | nindent 14 }}
       ports:
         - {protocol: TCP, port: {{ $v.ports.http }}}
-    {{- include "kraftside.askers" . | nindent 4 }}
+    {{- if $n.enabled }}
+    {{- include "kraftside.askers" $ | nindent 4 }}
+    {{- end }}
 ---
 {{ end -}}
+{{- end -}}
+{{- if $n.enabled -}}
 {{- if $v.standalone.enabled -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -104,24 +97,14 @@ spec:
     {{- end }}
 ---
 {{ end -}}
-{{- if and (eq $v.flavour "strimzi") $v.cluster (ne (toString $n.brokersIsolated) "false") (or $v.standalone.enabled (eq $v.source "quorum")) -}}
+{{- if and (eq $v.flavour "strimzi") $v.cluster (or $v.standalone.enabled (eq $v.source "quorum")) -}}
 {{- /* Strimzi's policies allow only its own pods to reach the controllers and some broker listeners. These rules are
 additive. A rule without ports would open every port, so a role without addresses gets no policy. */ -}}
 {{- range $role, $addresses := dict "controller" $v.kafka.controllers "broker" $v.kafka.bootstrap -}}
 {{- if $addresses -}}
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: {{ include "kraftside.fullname" $ }}-to-{{ $role }}s
-  namespace: {{ $.Release.Namespace }}
-  labels:
-    {{- include "kraftside.labels" $ | nindent 4 }}
-spec:
-  podSelector:
-    matchLabels:
-      strimzi.io/cluster: {{ $v.cluster | quote }}
-      strimzi.io/{{ $role }}-role: "true"
-  policyTypes: [Ingress]
+{{- $labels := dict "strimzi.io/cluster" $v.cluster (printf "strimzi.io/%s-role" $role) "true" -}}
+{{- range fromYamlArray (include "kraftside.isolated" (dict "root" $ "labels" $labels)) -}}
+{{ include "kraftside.ingressPolicy" (dict "root" $ "name" (printf "to-%ss" $role) "entry" .) }}
   ingress:
     - from:
         {{- if $v.standalone.enabled }}
@@ -140,6 +123,7 @@ spec:
         {{- end }}
 ---
 {{ end -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end }}

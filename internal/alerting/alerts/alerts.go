@@ -29,6 +29,8 @@ type Rules struct {
 	UIURL string
 	// IsOnKubernetes is set if this process runs in a pod.
 	IsOnKubernetes bool
+	// LacksClusterID is set while neither a broker, a log directory nor the store has provided the cluster's ID.
+	LacksClusterID bool
 	// Started is the time before which rebalances are not reported.
 	Started time.Time
 	// Checker returns a checker for a view.
@@ -71,8 +73,10 @@ type Observation struct {
 	outages          outages
 	firingKinds      map[groupProblem]string // the kind of each firing alert about a finding
 	sharedCauses     map[notify.Key]string   // see rootcause.Candidate.SharedID
+	onsets           map[notify.Key]onset
+	bystanders       []claim // see countBystander
 	notices          map[groupProblem]notice
-	mergedInto       map[notify.Key]string // the group whose alert stands for a withheld alert
+	mergedInto       map[notify.Key]string // the printed subject of the alert that stands for a withheld alert
 	hosts            map[string]bool       // see isInUse
 	fetchedClaims    []claim               // nil until peerClaims has queried the peers
 	include, exclude *regexp.Regexp        // nil if not set
@@ -115,9 +119,10 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 	o.previouslyConfirmed, r.confirmedByOwner = r.confirmedByOwner, make(map[notify.Key]time.Time)
 	o.firingKinds, o.sharedCauses = make(map[groupProblem]string), make(map[notify.Key]string)
 	o.notices, o.mergedInto = make(map[groupProblem]notice), make(map[notify.Key]string)
+	o.onsets = make(map[notify.Key]onset)
 	o.takeOver(ctx)
 	if found := o.clusterAlerts(); len(found) > 0 && o.reportsCluster(ctx) {
-		o.Active = found
+		o.Active = o.keepClusterLabels(found)
 	}
 	o.resolveOrphans(ctx)
 	for _, key := range r.Sender.Firing() {
@@ -143,6 +148,10 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 // Status says what became of a firing alert that is not in Active. It may query a peer, until ctx is done.
 func (o *Observation) Status(ctx context.Context, a *notify.Alert) notify.Status {
 	switch {
+	case a.Class == notify.Cluster && a.PrecedesClusterID:
+		return o.earlyAlertStatus(ctx, a)
+	case a.Cluster != o.cluster && o.LacksClusterID:
+		return notify.Unknown
 	case a.Cluster != o.cluster:
 		return notify.Transferred
 	case a.Class == notify.Cluster:

@@ -63,6 +63,8 @@ func (w *world) FiringAlert(key notify.Key) notify.Alert { return w.sent[key] }
 
 func (w *world) Presume(alerts []notify.Alert) { w.presumed = append(w.presumed, alerts...) }
 
+func (w *world) Naming() []notify.Alert { return nil }
+
 func (w *world) Learn([]notify.Record) {}
 
 func (w *world) TakeOver(func(notify.Key) bool) []notify.Key { return w.firing }

@@ -20,6 +20,8 @@ func (o *Observation) blindnessAlerts() []notify.Alert {
 	switch v := o.view; {
 	case !v.MetadataKnown() && v.Metadata.Problem == nil:
 		return nil
+	case o.hasNeverReachedCluster():
+		return []notify.Alert{o.neverReachedAlert()}
 	case o.freshness.Metadata() != pipeline.Current:
 		isOwn = ownproblem.HidesMetadata(v, o.now)
 		text = wording.MetadataUnavailable(o.freshness[0].What, o.freshness[0].Do, isOwn)

@@ -3,6 +3,9 @@ package alerts
 import (
 	"errors"
 	"fmt"
+	"net"
+	"os"
+	"syscall"
 	"testing"
 	"time"
 
@@ -191,11 +194,24 @@ func TestLaterLossOfAllBrokersIsASecondOutage(t *testing.T) {
 func TestOwnProblemIsNoOutage(t *testing.T) {
 	simulate(t, func(w *world) {
 		contact := w.withReadings()
-		w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
-		contact(&readings.Contact{State: readings.Responds, HasWorked: true, Advances: true})
+		began := time.Now()
 		w.Run(time.Minute)
-		require.Equal(t, []string{"metadataUnavailable warning"}, w.active())
-		assert.Contains(t, w.observe().Active[0].Evidence, "kraftside's own problem")
+		failure := func(op string, err error) *metadatalog.Problem {
+			return &metadatalog.Problem{Kind: metadatalog.Unreachable, Err: &net.OpError{Op: op, Err: err}, Since: began}
+		}
+		evidence := func(p *metadatalog.Problem, checkedAt time.Time) string {
+			w.MetadataProgress(metadatalog.Progress{SilentSince: began, Problem: p})
+			contact(&readings.Contact{State: readings.Responds, HasWorked: true, Advances: true, At: checkedAt.UnixMilli()})
+			require.Equal(t, []string{"metadataUnavailable warning"}, w.active())
+			return w.observe().Active[0].Evidence
+		}
+		// A starved controller still serves the brokers now and then.
+		for _, p := range []*metadatalog.Problem{nil, failure("read", os.ErrDeadlineExceeded), failure("dial", os.ErrDeadlineExceeded)} {
+			assert.NotContains(t, evidence(p, time.Now()), "own problem")
+		}
+		refusal := failure("dial", syscall.ECONNREFUSED)
+		assert.NotContains(t, evidence(refusal, began), "own problem", "the controller may have exited since the check")
+		assert.Contains(t, evidence(refusal, time.Now()), "kraftside's own problem")
 
 		contact(&readings.Contact{State: readings.Unreachable})
 		require.Equal(t, []string{"metadataUnavailable warning"}, w.active())

@@ -41,7 +41,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			isWanted := alerting.IsAlwaysSent || o.isSevereEnough(s.Severity)
 			isRepeated := a.Kind == underMinISR && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
 			isWithheld := o.mayBeRepaired(&a) && !stopsGroupsWhileUp(s)
-			if isWanted && s.ExplainedBy == nil && !isRepeated && !isWithheld {
+			if isWanted && s.ExplainedBy == nil && !isRepeated && !isWithheld && !o.isPlannedWork(d, s, observations) {
 				all = append(all, a)
 			}
 		}
@@ -102,6 +102,9 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 	}
 	if affected := wording.AffectedGroups(s.Groups, s.MoreGroups); affected != "" {
 		a.Others = " " + affected
+		if a.Topic == "" { // a silent topic does not stop its consumers
+			a.Named, a.NamedAt = s.Groups, o.now
+		}
 	}
 	if s.ExplainedBy == nil {
 		o.continueOutage(&a)

@@ -60,6 +60,9 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 		if continuesAlert {
 			o.view.Incidents.SetAlertKind(d.About(), problem, firingKind)
 		} else if !o.isSevereEnough(s.Severity) || s.IsRoutine || s.IsAftermath {
+			if i == 0 {
+				o.countBystander(d, s)
+			}
 			continue
 		}
 		hasProblem = hasProblem || continuesAlert || s.IsProblem()
@@ -75,6 +78,9 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 		default:
 			all = append(all, o.findingAlert(d, s, open, firingKind))
 			o.note(d, isRelated, notice{alert: &all[len(all)-1]})
+			if i == 0 { // a cohort counts each group once
+				o.onsets[all[0].Key] = onsetOf(d, s)
+			}
 		}
 	}
 	// The pauses of a crash loop, for example, are a symptom of a problem that has its own alert.
@@ -263,6 +269,10 @@ func tell(a *notify.Alert, i *incident.Incident) {
 	a.Answer.Add(shortanswer.Remark, shortanswer.Essential, describeOutcome(&ended))
 	a.Answer.Add(shortanswer.Next, shortanswer.Essential, "For a report, run:")
 	a.Answer.Add(shortanswer.Command, shortanswer.Essential, "kraftside report "+i.About().Arguments()+" --incident "+i.ID)
+	if a.Cohort != nil {
+		a.Others = "" // they may have recovered much earlier, or not yet
+		introduce(a)
+	}
 	a.Word(shortanswer.Absolute)
 }
 

@@ -20,6 +20,7 @@ const quietExchange = 30 * time.Second
 type Sender interface {
 	Firing() []notify.Key
 	FiringAlert(notify.Key) notify.Alert
+	Naming() []notify.Alert
 	Learn([]notify.Record)
 	Presume([]notify.Alert)
 	TakeOver(isOwn func(notify.Key) bool) (firing []notify.Key)

@@ -16,7 +16,7 @@ const (
 func keyKind(kind diagnose.Kind, severity diagnose.Severity) string {
 	isAboutReplication := kind.Problem() == "replication"
 	switch {
-	case kind.Problem() == brokerDown, kind == "brokersDown":
+	case kind.Problem() == brokerDown, kind == "brokersDown", kind == "brokersUnstable":
 		return brokerDown
 	case kind == "offlinePartitions":
 		return "partitionsOffline"

@@ -14,7 +14,7 @@ import (
 func TestKeyKinds(t *testing.T) {
 	down, replication := [2]string{"brokerDown", "brokerDown"}, [2]string{"underReplicated", "underMinIsr"}
 	shared := map[diagnose.Kind][2]string{ // of a warning, and of a critical finding
-		"brokerFlapping": down, "brokersDown": down, "brokerUnresponsive": down,
+		"brokerFlapping": down, "brokersDown": down, "brokersUnstable": down, "brokerUnresponsive": down,
 		"isrFlapping": replication, "leaderUnreachable": replication, "replicaLagging": replication,
 		"reassignmentStuck":     {"reassignmentStuck", "underMinIsr"},
 		"underMinIsrPartitions": {"underMinIsr", "underMinIsr"},

@@ -3,11 +3,8 @@ package alerts
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
@@ -15,156 +12,142 @@ import (
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
+	"github.com/kraftside/kraftside/web/api"
 )
 
-const (
-	// claimNotice is how long before it is due an alert says so, which gives the other sidecars two evaluations to learn of it.
-	claimNotice = 10 * time.Second
-	// maxClaims limits the claims that a sidecar publishes. Further alerts are not merged.
-	maxClaims = 500
-	// claimLifetime is how long the claims of a sidecar that has stopped evaluating still count.
-	claimLifetime = time.Minute
-)
-
-// claim describes an alert that can share a notification with the alerts of other groups, on any sidecar. Sidecars exchange
-// claims as JSON.
-type claim struct {
-	Group, Kind, Severity string
-	// Audience identifies the cluster and the labels. Alerts with other labels may be routed to another team.
-	Audience string
-	// Cause is a rootcause.Candidate.SharedID, and Exit the last departure of members. At least one is set.
-	Cause string `json:",omitempty"`
-	Exit  *exit  `json:",omitempty"`
-	// Due is set if the alert fires within claimNotice, unless it is merged.
-	Due, Firing bool
-
-	alert *notify.Alert // nil for another sidecar's claim
-}
-
-// Claims holds the claims of a sidecar's last observation. It is safe for concurrent use.
-type Claims struct{ last atomic.Pointer[published] }
-
-type published struct {
-	at      time.Time
-	encoded []byte
-}
-
-// Encode returns the claims for Rules.PeerClaims.
-func (c *Claims) Encode() []byte {
-	if p := c.last.Load(); p != nil && time.Since(p.at) < claimLifetime {
-		return p.encoded
-	}
-	return []byte("[]")
-}
+// claimNotice is how long before it is due an alert says so, which gives the other sidecars two evaluations to learn of it.
+const claimNotice = 10 * time.Second
 
 // claimHistory is what the observations so far have shown about one alert.
 type claimHistory struct {
 	firstSeen time.Time
-	// coveredAt is when another group's firing alert last stood for it, and coveredAs the severity of that alert.
+	// coveredAt is when another firing alert last stood for it, and coveredAs the severity of that alert.
 	coveredAt time.Time
 	coveredAs diagnose.Severity
-	coveredBy string // that group
+	coveredBy string // the subject of that alert, as it is printed
+	isChosen  bool   // see claim.IsChosen
 }
 
-// merge leaves one alert for the groups that have the same cause or belong to one application, and names the others in it. An
-// alert that is already firing stays. If a peer does not respond, a message may be repeated but is not lost.
+// merge leaves one alert for the groups that have the same cause, belong to one application or form a cohort, and names the others in
+// it. An alert that is already firing stays. If a peer does not respond, a message may be repeated but is not lost.
 func (o *Observation) merge(ctx context.Context) {
 	all := o.ownClaims()
-	if o.Claims != nil {
-		encoded, _ := json.Marshal(all) // claims hold only strings, numbers and booleans
-		o.Claims.last.Store(&published{o.now, encoded})
-	}
-	if slices.ContainsFunc(all, func(c claim) bool { return !c.Firing }) {
+	numOwn := len(all)
+	o.Claims.publish(all, o.now)
+	if slices.ContainsFunc(all, needsPeers) {
 		all = append(all, o.peerClaims(ctx)...)
 	}
+	findCohorts(all)
+	isOver := func(c claim) bool { return c.isOutlived && c.cohort == nil }
+	o.Claims.publish(slices.DeleteFunc(slices.Clone(all[:numOwn]), isOver), o.now) // a cohort may have changed them
+	all = slices.DeleteFunc(all, isOver)
 	sorting.Func(all, byPrecedence)
 	withheld := make(map[notify.Key]bool)
+	var outlived []notify.Alert
 	for _, set := range claimSets(all) {
-		nameOthers(set)
+		lead := set[0]
+		if hasOthers := nameOthers(set, o.now); lead.isOutlived && hasOthers {
+			outlived = append(outlived, *lead.alert)
+		}
 		for _, c := range set {
 			if c.alert != nil && !c.Firing {
-				if withheld[c.alert.Key] = o.withholds(c, set[0]); withheld[c.alert.Key] {
-					o.mergedInto[c.alert.Key] = cmp.Or(o.histories[c.alert.Key].coveredBy, set[0].Group)
+				if withheld[c.alert.Key] = o.withholds(c, lead); withheld[c.alert.Key] {
+					o.mergedInto[c.alert.Key] = cmp.Or(o.histories[c.alert.Key].coveredBy, humanize.Name(lead.Group))
 				}
 			}
 		}
 	}
-	o.Active = slices.DeleteFunc(o.Active, func(a notify.Alert) bool { return withheld[a.Key] })
+	o.Active = append(slices.DeleteFunc(o.Active, func(a notify.Alert) bool { return withheld[a.Key] }), outlived...)
 	for i := range o.Active {
 		o.Active[i].Word(shortanswer.Ago(o.now.UnixMilli()))
 	}
 }
 
+// needsPeers reports whether the peers' claims can change what becomes of one of this sidecar's claims.
+func needsPeers(c claim) bool { return !c.IsBystander && (!c.Firing || c.HasSentCohort) }
+
 // claimSets adds each claim to the first set whose first claim covers it, or else to a new set. A large cluster can have tens of
-// thousands of claims, so it compares only those with the same cause or hosts. TestClaimSets checks it against a full comparison.
+// thousands of claims, so it compares only those with the same cohort, cause or hosts. TestClaimSets checks it against a full comparison.
 func claimSets(all []claim) (sets [][]*claim) {
-	type key struct{ audience, cause, hosts string }
+	type key struct {
+		audience, cause, hosts string
+		cohort                 *api.Cohort
+	}
 	candidates := make(map[key][]int) // indexes of sets
 	for i := range all {
 		c := &all[i]
-		k := key{audience: c.Audience, cause: c.Cause}
-		if c.Cause == "" && c.Exit != nil {
-			k.hosts = strings.Join(c.Exit.Hosts, ",")
+		var keys []key
+		if c.Cause != "" {
+			keys = append(keys, key{audience: c.Audience, cause: c.Cause})
+		} else if c.Exit != nil {
+			keys = append(keys, key{audience: c.Audience, hosts: strings.Join(c.Exit.Hosts, ",")})
 		}
-		similar := candidates[k]
-		if at := slices.IndexFunc(similar, func(n int) bool { return sets[n][0].covers(c) }); at >= 0 {
-			sets[similar[at]] = append(sets[similar[at]], c)
-		} else {
-			candidates[k], sets = append(similar, len(sets)), append(sets, []*claim{c})
+		if c.cohort != nil {
+			keys = append(keys, key{audience: c.Audience, cohort: c.cohort})
 		}
+		first := len(sets)
+		for _, k := range keys {
+			if at := slices.IndexFunc(candidates[k], func(n int) bool { return sets[n][0].covers(c) }); at >= 0 {
+				first = min(first, candidates[k][at])
+			}
+		}
+		if first == len(sets) {
+			sets = append(sets, nil)
+			for _, k := range keys {
+				candidates[k] = append(candidates[k], first)
+			}
+		}
+		sets[first] = append(sets[first], c)
 	}
 	return sets
-}
-
-// peerClaims returns the peers' claims. It queries the peers once per observation, although a coordinator move needs the claims
-// for each of its alerts.
-func (o *Observation) peerClaims(ctx context.Context) []claim {
-	if o.PeerClaims == nil || o.fetchedClaims != nil {
-		return o.fetchedClaims
-	}
-	o.fetchedClaims = []claim{}
-	for _, encoded := range o.PeerClaims(ctx) {
-		var theirs []claim
-		if json.Unmarshal(encoded, &theirs) == nil {
-			o.fetchedClaims = append(o.fetchedClaims, theirs[:min(len(theirs), maxClaims)]...)
-		}
-	}
-	return o.fetchedClaims
 }
 
 // isWithheldByPeer reports whether a group's new owner has merged its alert, and would therefore never resolve it.
 func (o *Observation) isWithheldByPeer(ctx context.Context, a *notify.Alert) bool {
 	return slices.ContainsFunc(o.peerClaims(ctx), func(c claim) bool {
-		return c.Group == a.Group && !c.Firing && diagnose.Kind(c.Kind).Problem() == diagnose.Kind(a.Kind).Problem()
+		return c.Group == a.Group && !c.IsBystander && !c.Firing && diagnose.Kind(c.Kind).Problem() == diagnose.Kind(a.Kind).Problem()
 	})
 }
 
 // ownClaims returns the claims of the active alerts, and updates o.histories.
 func (o *Observation) ownClaims() (all []claim) {
-	previous, firing := o.histories, o.Sender.Firing()
+	previous, firing := o.histories, make(map[notify.Key]bool)
+	for _, key := range o.Sender.Firing() {
+		firing[key] = true
+	}
 	o.histories = make(map[notify.Key]*claimHistory)
+	naming := o.namingAlerts()
 	for i := range o.Active {
 		a := &o.Active[i]
 		c := claim{
-			Group: a.Group, Kind: cmp.Or(a.CurrentKind, a.Kind), Severity: a.Severity, Audience: fmt.Sprintf("%q %q", a.Cluster, a.Labels),
-			Cause: o.sharedCauses[a.Key], Exit: o.exitBehind(a), Firing: slices.Contains(firing, a.Key), alert: a,
+			Group: a.Group, Kind: cmp.Or(a.CurrentKind, a.Kind), Severity: a.Severity, Audience: audienceOf(a.Cluster, a.Labels),
+			Cause: o.sharedCauses[a.Key], Exit: o.exitBehind(a), Onset: o.onsets[a.Key].Cohort, IsAbridged: o.onsets[a.Key].isAbridged,
+			Firing: firing[a.Key], alert: a,
 		}
-		if c.Cause == "" && c.Exit == nil || len(all) == maxClaims {
+		namedBy := o.findNaming(naming[a.Group], a)
+		if c.Cause == "" && c.Exit == nil && c.Onset.Groups == 0 && namedBy == nil {
 			continue
+		}
+		if c.Firing {
+			c.rejoinCohort(o.Sender.FiringAlert(a.Key).Cohort)
 		}
 		h := cmp.Or(previous[a.Key], &claimHistory{firstSeen: o.now})
 		o.histories[a.Key] = h
 		if diagnose.Severity(a.Severity).Compare(h.coveredAs) < 0 {
 			h.coveredAt = time.Time{} // a warning does not stand for a critical alert
 		}
+		if namedBy != nil && !c.Firing {
+			h.coveredAt, h.coveredAs, h.coveredBy = o.now, diagnose.Severity(namedBy.Severity), subjectOf(namedBy)
+		}
 		due := cmp.Or(a.Since, h.firstSeen).Add(max(o.Config.For, a.MinDuration))
 		if o.Config.AllowsPending(a.Pending) {
 			due = cmp.Or(o.Sender.ProgressOf(a).DueAt, o.now.Add(a.Pending))
 		}
 		c.Due = (a.Class == notify.Pause || !o.now.Add(claimNotice).Before(due)) && !o.wasCovered(h)
+		c.IsChosen = h.isChosen
 		all = append(all, c)
 	}
-	return all
+	return slices.Concat(all, o.bystanders, o.outlivedClaims(firing))
 }
 
 // wasCovered reports whether another alert has stood for an alert so recently that its group may be about to recover too.
@@ -175,8 +158,9 @@ func (o *Observation) wasCovered(h *claimHistory) bool {
 // withholds reports whether one of this sidecar's alerts must not start, given the first claim of its set.
 func (o *Observation) withholds(c, lead *claim) bool {
 	h := o.histories[c.alert.Key]
+	h.isChosen = c == lead && c.Due && c.cohort != nil
 	if c != lead && lead.Firing {
-		h.coveredAt, h.coveredAs, h.coveredBy = o.now, diagnose.Severity(lead.Severity), lead.Group
+		h.coveredAt, h.coveredAs, h.coveredBy = o.now, diagnose.Severity(lead.Severity), humanize.Name(lead.Group)
 	}
 	// An alert for a pause fires immediately, which would leave no time to learn of the others.
 	isNewPause := c.alert.Class == notify.Pause && o.now.Sub(h.firstSeen) < claimNotice
@@ -186,20 +170,27 @@ func (o *Observation) withholds(c, lead *claim) bool {
 // byPrecedence orders claims so that merging delays no notification by more than claimNotice. It uses no times, on which
 // sidecars could disagree.
 func byPrecedence(a, b claim) int {
-	rank := func(c claim) int { return slices.Index([]bool{c.Firing, c.Due, true}, true) }
-	return cmp.Or(diagnose.Severity(a.Severity).Compare(diagnose.Severity(b.Severity)), rank(a)-rank(b),
-		cmp.Compare(a.Group, b.Group), cmp.Compare(a.Kind, b.Kind))
+	urgency := func(c *claim) int {
+		return slices.Index([]bool{c.Firing, c.Due && c.IsChosen, c.Due, !c.IsBystander, true}, true)
+	}
+	detail := func(c *claim) int { return slices.Index([]bool{c.HasSentCohort, !c.IsAbridged, true}, true) }
+	return cmp.Or(bySeverity(&a, &b), urgency(&a)-urgency(&b), detail(&a)-detail(&b), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Kind, b.Kind))
+}
+
+func bySeverity(a, b *claim) int {
+	return diagnose.Severity(a.Severity).Compare(diagnose.Severity(b.Severity))
 }
 
 func (c *claim) sharesCause(other *claim) bool { return c.Cause != "" && c.Cause == other.Cause }
 
 func (c *claim) covers(other *claim) bool {
 	isSameApplication := c.Kind == other.Kind && c.Cause == other.Cause && c.Exit.isSameEvent(other.Exit)
-	return c.Audience == other.Audience && (c.sharesCause(other) || isSameApplication)
+	isSameCohort := c.cohort != nil && c.cohort == other.cohort
+	return c.Audience == other.Audience && (c.sharesCause(other) || isSameApplication || isSameCohort)
 }
 
-// nameOthers adds the other groups of a set to its first alert, if this sidecar sends that.
-func nameOthers(set []*claim) {
+// nameOthers adds the other groups of a set to its first alert, if this sidecar sends that. It reports whether it did.
+func nameOthers(set []*claim, now time.Time) bool {
 	lead := set[0]
 	var others []string
 	for _, c := range set[1:] {
@@ -208,12 +199,19 @@ func nameOthers(set []*claim) {
 		}
 	}
 	if slices.Sort(others); lead.alert == nil || others == nil {
-		return
+		return false
 	}
-	names := humanize.And(humanize.Limit(humanize.Names(slices.Compact(others)), humanize.MaxListed))
-	if lead.Cause != "" {
+	others = slices.Compact(others)
+	names := humanize.And(humanize.Limit(humanize.Names(others), humanize.MaxListed))
+	switch {
+	case lead.cohort != nil:
+		describeCohort(lead, others)
+		return true
+	case lead.Cause != "":
 		lead.alert.Others = " The same cause affects " + names + "."
-	} else {
+	default:
 		lead.alert.Others = " The same holds for " + names + ", whose members stopped together with these, probably as one application."
 	}
+	lead.alert.Named, lead.alert.NamedAt = others[:min(len(others), maxGroupsNamed)], now
+	return true
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/test/harness/lagtest"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 func TestGroupsWithOneCauseShareAnAlert(t *testing.T) {
@@ -128,10 +129,11 @@ func TestWarningDoesNotDelayAPage(t *testing.T) {
 func TestClaimSets(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	word := func() string { return []string{"", "a", "b"}[random.IntN(3)] }
-	all := make([]claim, 500)
+	all, cohorts := make([]claim, 500), []*api.Cohort{nil, nil, {Groups: 50}, {Groups: 60}}
 	var want [][]*claim
 	for i := range all {
 		all[i] = claim{Group: fmt.Sprint(i), Kind: word(), Audience: word(), Cause: word()}
+		all[i].cohort = cohorts[random.IntN(len(cohorts))]
 		if i%4 > 0 {
 			all[i].Exit = &exit{Hosts: []string{word()}, At: random.Int64N(4 * together)}
 		}

@@ -62,7 +62,7 @@ func (o *Observation) Publish(to *Notices) {
 
 func (o *Observation) describe(a *notify.Alert) *api.Notification {
 	if lead, isMerged := o.mergedInto[a.Key]; isMerged {
-		return &api.Notification{State: api.NotificationMerged, Summary: "it is part of the alert for " + humanize.Name(lead)}
+		return &api.Notification{State: api.NotificationMerged, Summary: "it is part of the alert for " + lead}
 	}
 	switch p := o.Sender.ProgressOf(a); {
 	case !p.DueAt.IsZero():

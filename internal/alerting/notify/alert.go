@@ -21,6 +21,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // Class is the category of an alert, and its alertname label in Alertmanager.
@@ -49,6 +50,8 @@ type Key struct {
 // Alert describes a problem as it was last observed. It is stored as JSON.
 type Alert struct {
 	Key
+	// PrecedesClusterID is set if the alert fired before the instance knew the cluster's ID, so that Cluster may be an address.
+	PrecedesClusterID bool `json:"precedesClusterId,omitempty"`
 	// Episode is the ID of the first rebalance of a Pause.
 	Episode string `json:"episode,omitempty"`
 	// Incident is the ID of the incident that the alert follows, if it has one.
@@ -63,6 +66,11 @@ type Alert struct {
 	Brokers []kafka.NodeID `json:"brokers,omitempty"`
 	// Others holds the end of Summary, after a space, that names further groups, as of when there last were any.
 	Others string `json:"others,omitempty"`
+	// Named lists the groups that Others stands for, and NamedAt is when that was last confirmed. A cohort's groups are not listed.
+	Named   []string  `json:"named,omitempty"`
+	NamedAt time.Time `json:"namedAt,omitzero"`
+	// Cohort is set if the alert has stood for many groups whose problems began together. It is the largest that the cohort has been.
+	Cohort *api.Cohort `json:"cohort,omitempty"`
 	// Outcome says why the incident ended. A status function sets it together with Ended, and may then also replace the text.
 	Outcome string `json:"outcome,omitempty"`
 	// Labels holds the labels that rules give the group or the topic. It is shared and must not be modified.

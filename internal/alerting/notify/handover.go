@@ -28,7 +28,7 @@ const rememberResolvedFor = 24 * time.Hour
 func (r *Record) IsFiring() bool { return r.ResolvedAt.IsZero() }
 
 // changedAt orders the records of one key. A state that an earlier release stored may not say when an alert fired.
-func (r *Record) changedAt() time.Time { return cmp.Or(r.ResolvedAt, r.FiredAt, r.Since) }
+func (r *Record) changedAt() time.Time { return cmp.Or(r.ResolvedAt, r.firedAt()) }
 
 func (r *Record) hasExpired(now time.Time) bool {
 	if r.IsFiring() {
@@ -37,10 +37,25 @@ func (r *Record) hasExpired(now time.Time) bool {
 	return now.Sub(r.ResolvedAt) >= rememberResolvedFor
 }
 
+// firedAt is FiredAt, or an earlier time if that is unknown.
+func (i *firingAlert) firedAt() time.Time { return cmp.Or(i.FiredAt, i.Since) }
+
+// isSameOccurrence reports whether two alerts with one key are about the same occurrence of their problem. Sidecars that cannot reach
+// each other each fire their own alert for it.
+func (i *firingAlert) isSameOccurrence(other *firingAlert) bool {
+	return !i.Since.After(other.firedAt()) && !other.Since.After(i.firedAt())
+}
+
 // replaces reports whether r knows more than another record with the same key, which may be nil.
 func (r *Record) replaces(old *Record) bool {
-	return old == nil ||
-		cmp.Or(r.changedAt().Compare(old.changedAt()), rank(r.Announced)-rank(old.Announced), r.ConfirmedAt.Compare(old.ConfirmedAt)) > 0
+	if old == nil {
+		return true
+	}
+	byTime := r.changedAt().Compare(old.changedAt())
+	if r.IsFiring() && old.IsFiring() && r.isSameOccurrence(&old.firingAlert) {
+		byTime = 0 // the alert that fired first may be the one that was delivered
+	}
+	return cmp.Or(byTime, rank(r.Announced)-rank(old.Announced), r.ConfirmedAt.Compare(old.ConfirmedAt)) > 0
 }
 
 // Records returns the records of this sidecar's alerts, and the copies that it keeps. A message that has not been delivered
@@ -68,6 +83,18 @@ func (n *Notifier) Records() []Record {
 	return all
 }
 
+// Naming returns the firing alerts of this sidecar and its peers that name other groups, with their highest severities. It omits those
+// whose problems have not been confirmed recently, because their senders may be gone.
+func (n *Notifier) Naming() (all []Alert) {
+	for _, r := range n.Records() {
+		if r.IsFiring() && len(r.Named) > 0 && time.Since(r.ConfirmedAt) < repostInterval {
+			r.Severity = r.severity()
+			all = append(all, r.Alert)
+		}
+	}
+	return all
+}
+
 // Learn applies the records of a peer. It must be called from the goroutine that calls Update.
 func (n *Notifier) Learn(records []Record) {
 	if n.learn(records, time.Now()) {
@@ -85,20 +112,34 @@ func (n *Notifier) learn(records []Record, now time.Time) (changed bool) {
 			continue
 		}
 		changed = changed || old == nil || !old.changedAt().Equal(r.changedAt()) || old.Announced != r.Announced
-		if n.keepCopy(&r); !r.IsFiring() { // a late firing message would undo the resolution
-			n.discard(func(m *message) bool { return m.Key == r.Key && m.At.Before(r.ResolvedAt) })
-		}
+		n.keepCopy(&r)
+		// A late firing message would undo the resolution, and a late resolution would close the next occurrence.
+		n.discard(func(m *message) bool {
+			return m.Key == r.Key && m.At.Before(r.changedAt()) && (!r.IsFiring() || m.Resolved || r.Since.After(m.At))
+		})
 		switch {
 		case own == nil:
-		case !r.IsFiring() && r.ResolvedAt.After(cmp.Or(own.FiredAt, own.Since)):
+		case r.IsFiring() && r.isSameOccurrence(own):
+			n.adoptDelivery(own, &r)
+		case r.changedAt().After(own.firedAt()): // this sidecar has missed the end of its alert
 			delete(n.firing, r.Key)
-		case r.IsFiring() && rank(r.Announced) > rank(own.Announced):
-			if own.Announced = r.Announced; rank(r.severity()) > rank(own.severity()) {
-				own.escalate(r.severity(), r.KindAt(r.severity()))
-			}
 		}
 	}
 	return changed
+}
+
+// adoptDelivery keeps an alert from repeating what a peer has delivered about the same occurrence. n.mu must be held.
+func (n *Notifier) adoptDelivery(own *firingAlert, r *Record) {
+	if queue, isEnabled := n.queues[webhook]; isEnabled {
+		n.queues[webhook] = slices.DeleteFunc(queue, func(m *message) bool {
+			return n.alertOf(m) == own && rank(m.highestSeverity()) <= rank(r.Announced)
+		})
+	}
+	if rank(r.Announced) > rank(own.Announced) {
+		if own.Announced = r.Announced; rank(r.severity()) > rank(own.severity()) {
+			own.escalate(r.severity(), r.KindAt(r.severity()))
+		}
+	}
 }
 
 // discard removes the queued messages that another sidecar has taken care of. n.mu must be held.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -47,7 +48,11 @@ type Options struct {
 	Version string
 	// Dir is the directory of the state file. If it is empty, nothing survives a restart.
 	Dir string
-	Log *slog.Logger
+	// File is the name of the state file, if that is not the default.
+	File string
+	// Previous is the stopped Notifier that this one replaces within the process, or nil. Its state may be newer than the file.
+	Previous *Notifier
+	Log      *slog.Logger
 	// Count counts messages by output and result. It must be safe for concurrent use.
 	Count func(output, result string, messages int)
 	// Transport sends the requests in a simulation. It is nil otherwise.
@@ -63,7 +68,8 @@ type Notifier struct {
 	pending   map[Key]*candidate
 	updatedAt time.Time // of the last Update
 
-	saving sync.Mutex // keeps an older state from overwriting a newer one
+	saving    sync.Mutex  // keeps an older state from overwriting a newer one
+	isUnsaved atomic.Bool // the last attempt to store the state has failed
 
 	mu       sync.Mutex
 	firing   map[Key]*firingAlert
@@ -107,6 +113,7 @@ type firingAlert struct {
 	posted     time.Time // when the alert was last queued for Alertmanager
 	suppressed bool      // counted as delayed by the rate limit
 	droppedBy  string    // the output that has given up on the last message, or ""
+	retryAt    time.Time // when the webhook gets the alert again after its message was dropped, or zero
 }
 
 // severity returns the highest severity at which the alert has fired.
@@ -129,6 +136,7 @@ func New(o Options) *Notifier {
 		n.queues[out.name], out.transport = nil, o.Transport
 	}
 	n.load()
+	n.o.Previous = nil // which would keep all earlier ones in memory
 	n.save()
 	return n
 }
@@ -165,10 +173,28 @@ func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
 			}
 		}
 	}
-	if n.apply(active, statuses, endings, time.Now()) {
+	if n.apply(active, statuses, endings, time.Now()) || n.isUnsaved.Load() {
 		n.save() // before sending, so that no alert is delivered and then forgotten in a crash
 	}
 	n.repeatResolutions(status)
+	n.wakeSenders()
+}
+
+// ResolveNow resolves the firing alert with a's key, if there is one, and gives it a's text. Unlike Update, it does not wait for the
+// problem to return. It must be called from the goroutine that calls Update.
+func (n *Notifier) ResolveNow(a Alert) {
+	n.mu.Lock()
+	if i := n.firing[a.Key]; i != nil {
+		i.observe(a)
+		n.resolve(i, time.Now())
+		delete(n.firing, a.Key)
+	}
+	n.mu.Unlock()
+	n.save()
+	n.wakeSenders()
+}
+
+func (n *Notifier) wakeSenders() {
 	for _, o := range n.outputs {
 		select {
 		case o.wake <- struct{}{}:
@@ -277,7 +303,12 @@ func (i *firingAlert) observe(a Alert) (escalated bool) {
 	kind := a.KindAt(a.Severity)
 	a.Since, a.Episode = i.Since, i.Episode
 	a.Labels, a.SentKinds = i.Labels, i.SentKinds // they are part of an alert's identity in Alertmanager
-	a.Others = cmp.Or(a.Others, i.Others)
+	if a.Others == "" {
+		a.Others, a.Named, a.NamedAt = i.Others, i.Named, i.NamedAt
+	}
+	if i.Cohort != nil && (a.Cohort == nil || a.Cohort.Groups < i.Cohort.Groups) {
+		a.Cohort = i.Cohort
+	}
 	i.Alert = a
 	if escalated = rank(a.Severity) > rank(i.severity()); escalated {
 		i.escalate(a.Severity, kind)
@@ -289,7 +320,8 @@ func (i *firingAlert) observe(a Alert) (escalated bool) {
 func (i *firingAlert) escalate(severity, kind string) {
 	kinds := map[string]string{severity: kind}
 	maps.Copy(kinds, i.SentKinds)
-	i.Severities, i.SentKinds, i.posted = append(i.Severities, severity), kinds, time.Time{}
+	i.Severities, i.SentKinds = append(i.Severities, severity), kinds
+	i.posted, i.retryAt = time.Time{}, time.Time{}
 }
 
 // advance re-posts or resolves a firing alert, and reports whether it is still firing.
@@ -338,9 +370,15 @@ func (n *Notifier) announce(now time.Time) bool {
 		return false
 	}
 	var waiting []*firingAlert
+	hasRetried := false
 	for _, i := range n.firing {
-		if i.Announced != i.severity() && i.confirmed.Equal(now) {
+		switch {
+		case i.Announced == i.severity() || !i.confirmed.Equal(now):
+		case i.retryAt.IsZero():
 			waiting = append(waiting, i)
+		case !now.Before(i.retryAt): // it has passed the rate limit before, and must not use up the allowance of new alerts
+			i.Announced, i.retryAt, hasRetried = i.severity(), time.Time{}, true
+			n.enqueue(webhook, i.message(now))
 		}
 	}
 	sorting.Func(waiting, func(a, b *firingAlert) int { return byUrgency(&a.Alert, &b.Alert) })
@@ -359,7 +397,7 @@ func (n *Notifier) announce(now time.Time) bool {
 			n.o.Count(webhook, suppressed, 1)
 		}
 	}
-	return allowed > 0
+	return allowed > 0 || hasRetried
 }
 
 // isNews reports whether err, which may be nil, differs from the previous error of the same subject.

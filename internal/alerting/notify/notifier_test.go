@@ -32,6 +32,8 @@ type world struct {
 	stop   func()
 	active []Alert
 	status Status
+	// previous is passed to the next Notifier.
+	previous *Notifier
 
 	mu       sync.Mutex
 	respond  func(http.ResponseWriter, *http.Request) // replaces the webhook's response, if set
@@ -56,7 +58,7 @@ func simulate(t *testing.T, test func(*world)) {
 }
 
 func (w *world) start() {
-	w.n = New(Options{Config: &w.config, Dir: w.dir, Transport: w, Log: slog.New(slog.DiscardHandler), Count: func(output, result string, n int) {
+	w.n = New(Options{Config: &w.config, Dir: w.dir, Previous: w.previous, Transport: w, Log: slog.New(slog.DiscardHandler), Count: func(output, result string, n int) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.counts[output+" "+result] += n
@@ -475,12 +477,12 @@ func TestRetries(t *testing.T) {
 		attempts int
 		firstGap time.Duration
 	}{
-		"unavailable":     {status(503, text("soon")), 65, time.Second},
-		"seconds":         {status(429, text("600")), 6, 10 * time.Minute},
-		"date":            {status(503, inTenMinutes), 6, 10 * time.Minute},
-		"excessive delay": {status(429, text("99999999999999")), 1, 0},
-		"invalid message": {status(400, text("")), 1, 0},
-		"hangs":           {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, 56, requestTimeout + time.Second},
+		"unavailable":     {status(503, text("soon")), 125, time.Second},
+		"seconds":         {status(429, text("600")), 12, 10 * time.Minute},
+		"date":            {status(503, inTenMinutes), 12, 10 * time.Minute},
+		"excessive delay": {status(429, text("99999999999999")), 2, maxAge},
+		"invalid message": {status(400, text("")), 24, rejectedRetry},
+		"hangs":           {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, 108, requestTimeout + time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(w *world) {
@@ -488,13 +490,85 @@ func TestRetries(t *testing.T) {
 				w.active = []Alert{stuck("g", "critical")}
 				w.run(2*time.Hour + 2*time.Minute)
 				require.Len(t, w.attempts, c.attempts)
-				if c.attempts > 1 {
-					require.Equal(t, c.firstGap, w.attempts[1].Sub(w.attempts[0]))
-				}
-				require.Equal(t, 1, w.counts["webhook dropped"])
+				require.Equal(t, c.firstGap, w.attempts[1].Sub(w.attempts[0]))
 				require.Len(t, w.alerts, 120, "the other output is not delayed")
+
+				w.restart()
+				w.active[0].Summary = "g has been stuck for hours."
+				w.run(10 * time.Second)
+				w.respondWith(nil)
+				w.run(maxAge + time.Minute)
+				require.Len(t, w.messages, 1)
+				require.Equal(t, w.active[0].Summary, w.messages[0].Summary)
 			})
 		})
+	}
+}
+
+func TestWebhookLearnsOfEveryEnd(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.active = []Alert{stuck("delivered", "critical")}
+		w.run(3 * time.Minute)
+		w.respondWith(func(r http.ResponseWriter, _ *http.Request) { r.WriteHeader(http.StatusBadGateway) })
+		w.active = []Alert{stuck("missed", "critical")}
+		w.run(10 * time.Minute)
+		w.active = nil
+		w.run(3 * time.Hour)
+		w.respondWith(nil)
+		w.run(2 * time.Minute)
+		require.Equal(t, []string{"firing critical delivered", "resolved critical delivered", "resolved critical missed"}, w.received(),
+			"an alert that ended hours ago wakes nobody")
+	})
+}
+
+// blockWrites makes every attempt to store the state fail, until unblock is called.
+func blockWrites(t *testing.T, dir string) (unblock func()) {
+	spare := filepath.Join(dir, stateFile+".new")
+	require.NoError(t, os.RemoveAll(spare))
+	require.NoError(t, os.Mkdir(spare, 0o700))
+	return func() { require.NoError(t, os.Remove(spare)) }
+}
+
+func TestUnwritableStateRepeatsNothing(t *testing.T) {
+	simulate(t, func(w *world) {
+		unblock := blockWrites(t, w.dir)
+		w.active = []Alert{stuck("g", "critical")}
+		w.run(3 * time.Minute)
+		w.previous = w.n
+		w.restart()
+		w.run(5 * time.Minute)
+		require.Equal(t, []string{"firing critical g"}, w.received(), "after a restart within the process")
+
+		unblock()
+		w.run(5 * time.Second)
+		w.previous = nil
+		w.restart()
+		w.run(5 * time.Minute)
+		require.Empty(t, w.messages, "after a restart of the process")
+	})
+}
+
+func TestStateNeedsNoNewDiskSpace(t *testing.T) {
+	path := filepath.Join(t.TempDir(), stateFile)
+	require.NoError(t, replaceFile(path, []byte("0")))
+	var reserved []os.FileInfo
+	for _, name := range []string{path, path + ".new"} {
+		f, err := os.Open(name) // an open file's inode cannot be reused
+		require.NoError(t, err)
+		defer f.Close()
+		info, err := f.Stat()
+		require.NoError(t, err)
+		require.Greater(t, info.Size(), int64(headroom))
+		reserved = append(reserved, info)
+	}
+	for _, content := range []string{`"long content"`, "2", "3"} {
+		require.NoError(t, replaceFile(path, []byte(content)))
+		stored, err := os.ReadFile(path)
+		require.NoError(t, err)
+		require.Equal(t, content, strings.TrimSpace(string(stored)))
+		info, err := os.Stat(path)
+		require.NoError(t, err)
+		require.True(t, os.SameFile(info, reserved[0]) || os.SameFile(info, reserved[1]))
 	}
 }
 

@@ -29,8 +29,10 @@ const (
 const (
 	firstRetry = time.Second
 	maxRetry   = time.Minute
-	// maxAge is the age from which a message is not retried. It also caps Retry-After.
+	// maxAge is the age from which a message can be obsolete. It also caps Retry-After.
 	maxAge = time.Hour
+	// rejectedRetry is the time until an alert is offered again to a webhook that has rejected it.
+	rejectedRetry = 5 * time.Minute
 	// maxQueued is the length of a queue beyond which its oldest messages are dropped.
 	maxQueued = 2 * maxAlerts
 	// expiryMargin is how long Alertmanager keeps an alert firing without a new post, in addition to notify.for. It lets
@@ -133,7 +135,38 @@ func (n *Notifier) deliver(ctx context.Context, o *output) {
 				return
 			}
 			backoff = min(2*backoff, maxRetry)
-			n.remove(o, dropped, func(m *message) bool { return time.Since(m.At) >= maxAge })
+			n.remove(o, dropped, func(m *message) bool { return n.isObsolete(o.name, m) })
+			n.refresh(o)
+		}
+	}
+}
+
+// alertOf returns the firing alert that a message announces, or nil if the message is a resolution, or its alert has ended since.
+// n.mu must be held.
+func (n *Notifier) alertOf(m *message) *firingAlert {
+	if i := n.firing[m.Key]; i != nil && !m.Resolved && !m.At.Before(i.FiredAt) {
+		return i
+	}
+	return nil
+}
+
+// isObsolete reports whether an undelivered message is no longer worth sending. Alertmanager gets each firing alert again every
+// minute, and expires the others. A webhook depends on a single message to open an alert, and on another to close it. n.mu must be held.
+func (n *Notifier) isObsolete(output string, m *message) bool {
+	isNeeded := output == webhook && (m.Resolved || n.alertOf(m) != nil)
+	return !isNeeded && time.Since(m.At) >= maxAge
+}
+
+// refresh gives an output's waiting messages the current text of their alerts. Only the output's own loop may call it, because that
+// loop identifies the messages in flight by their addresses.
+func (n *Notifier) refresh(o *output) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for at, m := range n.queues[o.name] {
+		if i := n.alertOf(m); i != nil && i.confirmed.Equal(n.updatedAt) && i.severity() == m.highestSeverity() {
+			current := *m
+			current.Alert = i.Alert
+			n.queues[o.name][at] = &current
 		}
 	}
 }
@@ -189,10 +222,10 @@ func (n *Notifier) remove(o *output, result string, matches func(*message) bool)
 	n.mu.Lock()
 	before := len(n.queues[o.name])
 	for _, m := range n.queues[o.name] {
-		switch i := n.firing[m.Key]; {
+		switch i := n.alertOf(m); {
 		case i == nil || !matches(m):
 		case result == dropped:
-			i.droppedBy = o.name
+			i.noteDropped(o.name, m)
 		case i.droppedBy == o.name:
 			i.droppedBy = ""
 		}
@@ -210,6 +243,17 @@ func (n *Notifier) remove(o *output, result string, matches func(*message) bool)
 	n.save()
 }
 
+// noteDropped records that an output has given up on a message about the alert. The webhook then gets the alert again later.
+func (i *firingAlert) noteDropped(output string, m *message) {
+	i.droppedBy = output
+	if output == webhook && i.Announced == m.highestSeverity() {
+		i.Announced, i.retryAt = "", time.Now().Add(rejectedRetry)
+		if n := len(m.Severities); n > 1 { // the lower severity still needs its resolution
+			i.Announced = m.Severities[n-2]
+		}
+	}
+}
+
 // enqueue appends a message to the named output's queue, if that output is enabled. n.mu must be held.
 func (n *Notifier) enqueue(name string, m *message) {
 	queue, enabled := n.queues[name]
@@ -220,6 +264,9 @@ func (n *Notifier) enqueue(name string, m *message) {
 		queue = slices.DeleteFunc(queue, m.supersedes)
 	}
 	if len(queue) >= maxQueued {
+		if i := n.alertOf(queue[0]); i != nil {
+			i.noteDropped(name, queue[0])
+		}
 		queue = slices.Delete(queue, 0, 1)
 		n.o.Count(name, dropped, 1)
 	}

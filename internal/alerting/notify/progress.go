@@ -35,3 +35,10 @@ func (n *Notifier) ProgressOf(a *Alert) Progress {
 	}
 	return Progress{IsLimited: n.o.Config.Webhook.Enabled() && i.Announced != i.severity()}
 }
+
+// HasUndelivered reports whether any message is waiting for delivery.
+func (n *Notifier) HasUndelivered() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(n.queues[alertmanager])+len(n.queues[webhook]) > 0
+}

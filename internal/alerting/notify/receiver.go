@@ -60,7 +60,7 @@ func (e *statusError) Error() string {
 	return text
 }
 
-// rejectsMessage reports whether the response is about the request body, so that a retry cannot succeed. Other client
+// rejectsMessage reports whether the response is about the request body, so that it must not hold up other messages. Other client
 // errors, such as an expired token, can be fixed while the message waits.
 func (e *statusError) rejectsMessage() bool {
 	return slices.Contains([]int{

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -23,13 +24,29 @@ type state struct {
 	Copies   []*Record             `json:"copies,omitempty"`
 }
 
-// load restores the stored state. Without a usable file, current problems fire again.
-func (n *Notifier) load() {
-	if n.o.Dir == "" {
-		return
+// path returns the path of the state file, or "" if there is none.
+func (o *Options) path() string {
+	if o.Dir == "" {
+		return ""
 	}
+	return filepath.Join(o.Dir, cmp.Or(o.File, stateFile))
+}
+
+// storedState returns the encoded state that the Notifier continues from.
+func (o *Options) storedState() ([]byte, error) {
+	switch {
+	case o.Previous != nil && o.Previous.o.Dir == o.Dir:
+		return o.Previous.encode()
+	case o.Dir == "":
+		return nil, fs.ErrNotExist
+	}
+	return os.ReadFile(o.path())
+}
+
+// load restores the stored state. Without a usable one, current problems fire again.
+func (n *Notifier) load() {
 	var s state
-	content, err := os.ReadFile(filepath.Join(n.o.Dir, stateFile))
+	content, err := n.o.storedState()
 	if err == nil {
 		err = json.Unmarshal(content, &s)
 	}
@@ -54,7 +71,7 @@ func (n *Notifier) load() {
 	for name := range n.queues {
 		n.queues[name] = slices.DeleteFunc(s.Queues[name], func(m *message) bool {
 			isCorrupt := m == nil || len(m.Severities) == 0
-			return isCorrupt || time.Since(m.At) >= maxAge && !m.Resolved
+			return isCorrupt || n.isObsolete(name, m)
 		})
 	}
 	n.resolved = slices.DeleteFunc(s.Resolved, func(r *resolution) bool {
@@ -65,33 +82,32 @@ func (n *Notifier) load() {
 	}
 }
 
-// save stores the state. A failure does not stop notifications.
+func (n *Notifier) encode() ([]byte, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return json.Marshal(state{n.started, slices.Collect(maps.Values(n.firing)), n.queues, n.resolved, slices.Collect(maps.Values(n.copies))})
+}
+
+// save stores the state. A failure does not stop notifications, and Update tries again.
 func (n *Notifier) save() {
 	if n.o.Dir == "" {
 		return
 	}
 	n.saving.Lock()
 	defer n.saving.Unlock()
-	n.mu.Lock()
-	content, err := json.Marshal(state{n.started, slices.Collect(maps.Values(n.firing)), n.queues, n.resolved, slices.Collect(maps.Values(n.copies))})
-	n.mu.Unlock()
+	content, err := n.encode()
 	if err == nil {
-		err = replaceFile(filepath.Join(n.o.Dir, stateFile), content)
+		err = replaceFile(n.o.path(), content)
 	}
+	n.isUnsaved.Store(err != nil)
 	if n.isNews(stateFile, err) && err != nil {
 		n.o.Log.Warn("cannot store the notification state; a restart may repeat or lose messages", "error", err)
 	}
 }
 
-// replaceFile replaces a file atomically.
-func replaceFile(path string, content []byte) error {
-	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
+// Flush stores the state if the last attempt has failed. Call it before the process exits.
+func (n *Notifier) Flush() {
+	if n.isUnsaved.Load() {
+		n.save()
 	}
-	_, err = f.Write(content)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }

@@ -14,33 +14,53 @@ import (
 // Attention checks the groups that v is responsible for. It returns nil if none needs attention. The result has no
 // labels.
 func Attention(v *pipeline.View, checker *diagnose.Checker) *api.Attention {
-	var all []api.GroupFinding
-	var explained int
+	var a api.Attention
+	var onsets []api.Cohort
+	count := func(severity diagnose.Severity, isExplained bool, onset api.Cohort) {
+		a.Count++
+		if severity == diagnose.Critical {
+			a.Critical++
+		}
+		if isExplained {
+			a.Explained++
+		} else if onset.Groups > 0 {
+			onsets = append(onsets, onset)
+		}
+	}
 	unverified, _ := checker.Triage()
 	for _, g := range unverified {
-		// A group with an open incident most likely has a problem, so the brief check would be wasted.
-		if !v.Answers(g) || !hasOpenIncident(v, g) && !checker.HasProblem(g) {
-			continue
-		}
-		if found := checker.Check(g).Findings; len(found) > 0 && found[0].Severity != diagnose.Info {
-			one := api.GroupFinding{Group: g.ID, Finding: newFinding(&found[0])}
-			if one.ExplainedBy != nil {
-				explained++
-			}
-			omitDetails(&one.Finding)
-			omitCandidates(&one.Finding)
-			if l := checker.Lag(g); l != nil {
-				one.LagMessages = max(l.Messages, 0)
-				one.LagIsGrowing = !l.Dormant && slices.ContainsFunc(l.Partitions, isGrowing)
-			}
-			all = append(all, one)
+		if s, isAbridged := checker.Abridged(g); isAbridged {
+			count(s.Severity, !s.ExplainedBy.IsZero(), s.Onset)
+		} else if one, hasProblem := leadingProblem(v, checker, g); hasProblem {
+			count(diagnose.Severity(one.Severity), one.ExplainedBy != nil, merge.OnsetOf(&one))
+			a.Groups = append(a.Groups, one)
 		}
 	}
-	if len(all) == 0 {
+	if a.Count == 0 {
 		return nil
 	}
-	critical := merge.CountCritical(all)
-	return &api.Attention{Count: len(all), Critical: critical, Warning: len(all) - critical, Explained: explained, Groups: merge.MostUrgent(all)}
+	a.Warning, a.Onsets = a.Count-a.Critical, merge.LargestCohorts(onsets)
+	a.Groups = merge.MostUrgent(a.Groups, a.Onsets)
+	return &a
+}
+
+func leadingProblem(v *pipeline.View, checker *diagnose.Checker, g *pipeline.Group) (one api.GroupFinding, hasProblem bool) {
+	// A group with an open incident most likely has a problem, so the brief check would be wasted.
+	if !v.Answers(g) || !hasOpenIncident(v, g) && !checker.HasProblem(g) {
+		return one, false
+	}
+	found := checker.Check(g).Findings
+	if len(found) == 0 || found[0].Severity == diagnose.Info {
+		return one, false
+	}
+	one = api.GroupFinding{Group: g.ID, Finding: newFinding(&found[0])}
+	omitDetails(&one.Finding)
+	omitCandidates(&one.Finding)
+	if l := checker.Lag(g); l != nil {
+		one.LagMessages = max(l.Messages, 0)
+		one.LagIsGrowing = !l.Dormant && slices.ContainsFunc(l.Partitions, isGrowing)
+	}
+	return one, true
 }
 
 func hasOpenIncident(v *pipeline.View, g *pipeline.Group) bool {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/merge"
+	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -27,4 +28,16 @@ func IgnoredGroups(v *pipeline.View, checker *diagnose.Checker, isIgnored func(g
 		}
 	}
 	return ids
+}
+
+// IgnoreRules returns the rules in a list that ignore something.
+func IgnoreRules(list *grouprules.List) (all []api.IgnoreRule) {
+	for kind, r := range list.Ignoring() {
+		one := api.IgnoreRule{Kind: kind, Match: r.Match.String()}
+		if !r.Until.IsZero() {
+			one.Until = api.Time(r.Until.UnixMilli())
+		}
+		all = append(all, one)
+	}
+	return all
 }

@@ -3,6 +3,8 @@ package describe
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/facts/aclset"
@@ -66,7 +68,7 @@ func withoutOffsetsTopic(v *pipeline.View, configs brokerconfig.Configs) string 
 	}
 	for b := range v.Image.Cluster().Brokers() {
 		if value, known := configs.Broker(b.ID, "offsets.topic.replication.factor"); known {
-			_, _ = fmt.Sscan(value, &needed) // Kafka has validated it
+			needed, _ = strconv.Atoi(strings.TrimSpace(value)) // Kafka has validated it
 		}
 		if !b.Fenced {
 			running++

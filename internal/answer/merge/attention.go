@@ -26,13 +26,13 @@ func CountCritical(all []api.GroupFinding) (n int) {
 }
 
 // MostUrgent sorts all, and returns the groups that Attention lists.
-func MostUrgent(all []api.GroupFinding) []api.GroupFinding {
+func MostUrgent(all []api.GroupFinding, onsets []api.Cohort) []api.GroupFinding {
 	sorting.Func(all, func(a, b api.GroupFinding) int {
 		return cmp.Or(diagnose.Severity(a.Severity).Compare(diagnose.Severity(b.Severity)),
 			cmp.Compare(explained(&a), explained(&b)), cmp.Compare(lost(&b), lost(&a)), cmp.Compare(worsening(&b), worsening(&a)), cmp.Compare(affected(&b), affected(&a)),
 			cmp.Compare(began(&a), began(&b)), cmp.Compare(a.Group, b.Group))
 	})
-	all = dedupeGroups(all, func(g api.GroupFinding) string { return g.Group })
+	all = keepExamples(dedupeGroups(all, func(g api.GroupFinding) string { return g.Group }), onsets)
 	urgent, growing := CountCritical(all), 0
 	for i := urgent; i < len(all) && growing < MaxAttention; i++ {
 		if all[i].LagIsGrowing {
@@ -77,10 +77,10 @@ func affected(g *api.GroupFinding) int64 {
 // began returns when the problem began. An unknown time sorts last.
 func began(g *api.GroupFinding) api.Time { return *cmp.Or(g.Since, new(api.Time(math.MaxInt64))) }
 
-// Unlisted returns the number of groups that are known to have each severity, without the first listed groups.
+// Unlisted returns the number of groups that are known to have each severity, without those that the first listed entries stand for.
 func Unlisted(a *api.Attention, listed int) (critical, warning int) {
-	listedCritical := CountCritical(a.Groups[:listed])
-	return max(a.Critical-listedCritical, 0), max(a.Warning-(listed-listedCritical), 0)
+	groups, listedCritical := Represented(a.Groups[:listed])
+	return max(a.Critical-listedCritical, 0), max(a.Warning-(groups-listedCritical), 0)
 }
 
 // attention merges the summaries of two instances, either of which may be nil. counts combines two group counts.
@@ -90,8 +90,14 @@ func attention(a, b *api.Attention, counts func(a, b int) int) *api.Attention {
 	}
 	out := &api.Attention{
 		Count: counts(a.Count, b.Count), Critical: counts(a.Critical, b.Critical), Explained: counts(a.Explained, b.Explained),
-		Groups: MostUrgent(slices.Concat(a.Groups, b.Groups)),
+		Onsets: a.Onsets,
 	}
+	if isDisjoint := out.Count == a.Count+b.Count; isDisjoint {
+		out.Onsets = LargestCohorts(slices.Concat(a.Onsets, b.Onsets))
+	} else if b.Count > a.Count {
+		out.Onsets = b.Onsets
+	}
+	out.Groups = MostUrgent(slices.Concat(a.Groups, b.Groups), out.Onsets)
 	out.Count = max(out.Count, len(out.Groups))
 	out.Warning = min(counts(a.Warning, b.Warning), max(out.Count-out.Critical, 0))
 	return out

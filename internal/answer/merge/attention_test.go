@@ -61,7 +61,7 @@ func TestAttentionListsWarningsWhoseLagIsGrowing(t *testing.T) {
 			all = append(all, f)
 		}
 		all = append(all, api.GroupFinding{Group: "hot", LagMessages: 300, LagIsGrowing: true, Severity: "warning"})
-		listed := MostUrgent(all)
+		listed := MostUrgent(all, nil)
 		require.Len(t, listed, max(critical+1, 10))
 		require.Equal(t, "hot", listed[critical].Group)
 	}

@@ -52,7 +52,7 @@ func Incidents(lists ...[]api.Incident) []api.Incident {
 			merged := incident.ToAPI(incident.Merge(incident.FromAPI(&joined[at]), record), time.Time{})
 			// Each instance has judged its own record by its own clock.
 			merged.Ongoing = merged.End == nil && (joined[at].Ongoing || i.Ongoing)
-			merged.ExplainedBy = i.ExplainedBy
+			merged.ExplainedBy, merged.Cohort = i.ExplainedBy, cmp.Or(joined[at].Cohort, i.Cohort)
 			if joined[at].ExplainedBy == nil { // only the instances have all accounts
 				merged.ExplainedBy = nil
 			}

@@ -115,7 +115,8 @@ func (f *Facts) overview(w *items) {
 	}
 	for _, o := range f.Timeline.Outages[:min(len(f.Timeline.Outages), maxOutages)] {
 		isDescribed := func(i api.Incident) bool {
-			isAboutIt := subject.OfIncident(&i) == subject.OfBroker(o.Broker) || i.Finding.Kind == "brokersDown"
+			isAboutIt := subject.OfIncident(&i) == subject.OfBroker(o.Broker) || i.Finding.Kind == "brokersDown" ||
+				i.Finding.Kind == "brokersUnstable"
 			return isAboutIt && i.Overlaps(o.From, *cmp.Or(o.Until, &f.Timeline.Until))
 		}
 		if slices.ContainsFunc(f.Incidents, isDescribed) {

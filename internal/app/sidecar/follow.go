@@ -6,12 +6,13 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
 	"reflect"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/platform/supervisor"
@@ -25,8 +26,8 @@ type Following struct {
 	Load func() (*config.Config, error)
 	// Listen is the address on which /healthz and /readyz are served while there is no working configuration.
 	Listen string
-	// Partial returns the valid settings of a configuration that may be invalid. Only the children of the supervisor of
-	// `run --follow-config` call it.
+	// Partial returns the valid settings of a configuration that may be invalid. It may be nil, except in the children
+	// of the supervisor of `run --follow-config`.
 	Partial func() *config.Config
 	// Every is how often the configuration is reloaded. The default is 5 s.
 	Every   time.Duration
@@ -41,9 +42,17 @@ type Following struct {
 func Follow(ctx context.Context, f Following) {
 	f.Every = cmp.Or(f.Every, 5*time.Second)
 	w := &follower{Following: f, log: f.Log(config.Default())}
-	if role, state := supervisor.Current(); role == supervisor.Standby {
+	switch role, state := supervisor.Current(); role {
+	case supervisor.Standby:
 		w.standBy(ctx, state)
 		return
+	case supervisor.Worker:
+		c := f.Partial()
+		if alert := openWorkerAlert(c, &state, f.Version, f.Log(c)); alert != nil {
+			var alerting sync.WaitGroup
+			defer alerting.Wait()
+			alerting.Go(func() { alert.runInWorker(ctx, &state) })
+		}
 	}
 	for ctx.Err() == nil {
 		s, fingerprint, err := w.prepare("")
@@ -67,6 +76,8 @@ type follower struct {
 	Following
 	log     *slog.Logger
 	problem atomic.Pointer[api.Reason] // problem with the latest configuration, or nil
+	// notifier lets each sidecar continue the alerts of the previous one, even if the store's disk is full.
+	notifier atomic.Pointer[notify.Notifier]
 
 	// fingerprint belongs to the configuration in loaded. Computing it costs as much as loading.
 	loaded      *config.Config
@@ -106,6 +117,9 @@ func (w *follower) load(replacing bool) (*config.Config, string, error) {
 	}
 	if c.Topics.RulesFile != "" {
 		fixed.Topics.Rules = nil
+	}
+	if c.Brokers.RulesFile != "" {
+		fixed.Brokers.Rules = nil
 	}
 	if !reflect.DeepEqual(&fixed, w.loaded) {
 		fingerprint, err := fixed.Fingerprint()
@@ -188,7 +202,7 @@ func (w *follower) reasons() []api.Reason {
 // configuration's fingerprint. An error means that the sidecar could not start.
 func (w *follower) run(ctx context.Context, s *Sidecar, fingerprint string) (next *Sidecar, nextFingerprint string, err error) {
 	w.problem.Store(nil)
-	w.log, s.extraReasons, s.follows = s.log, w.reasons, true
+	w.log, s.extraReasons, s.follows, s.notifier = s.log, w.reasons, true, &w.notifier
 	inner, stop := context.WithCancel(ctx)
 	defer stop()
 	ended := make(chan error, 1)
@@ -248,14 +262,15 @@ func (w *follower) await(ctx context.Context, failed string) {
 func (w *follower) serve(ctx context.Context) {
 	(&listening{}).run(ctx, w.Listen, w.log, "listening", "HTTP server failed",
 		func(ctx context.Context, l net.Listener) error {
-			s := &http.Server{
-				Handler: web.NotReady(w.reasons), ReadHeaderTimeout: w.Every,
-				ErrorLog: slog.NewLogLogger(w.log.Handler(), slog.LevelWarn),
+			defer l.Close()
+			o := web.Options{Reasons: w.reasons, Log: w.log}
+			if w.Partial != nil {
+				o.Access.TokenFile = w.Partial().HTTP.TokenFile // so that peers can report the reason
 			}
-			defer context.AfterFunc(ctx, func() { _ = s.Close() })() // the result is irrelevant
-			if err := s.Serve(l); ctx.Err() == nil {
+			server, err := web.NewStandby(o)
+			if err != nil {
 				return err
 			}
-			return nil
+			return server.Serve(ctx, l)
 		})
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/test/harness/await"
+	"github.com/kraftside/kraftside/test/harness/launch"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -130,10 +131,10 @@ func TestFollow(t *testing.T) {
 	broken := filepath.Join(t.TempDir(), "broken")
 	require.NoError(t, os.WriteFile(broken, nil, 0o600))
 	for what, change := range map[string]func(*config.Config){
-		"http.token-file: open /not/there: ": func(c *config.Config) { c.HTTP.TokenFile = "/not/there" },
-		"read " + broken + ": ":              func(c *config.Config) { c.HTTP.TokenFile = broken },
-		"start the Admin API endpoint: ":     func(c *config.Config) { c.Admin.TLS.CertFile, c.Admin.TLS.KeyFile = broken, broken },
-		"open the store: ":                   func(c *config.Config) { c.Store.Dir = "/dev/null" },
+		"http.tls.cert-file: open /not/there: ": func(c *config.Config) { c.HTTP.TLS.CertFile, c.HTTP.TLS.KeyFile = "/not/there", broken },
+		"read " + broken + ": ":                 func(c *config.Config) { c.HTTP.TokenFile = broken },
+		"start the Admin API endpoint: ":        func(c *config.Config) { c.Admin.TLS.CertFile, c.Admin.TLS.KeyFile = broken, broken },
+		"open the store: ":                      func(c *config.Config) { c.Store.Dir = "/dev/null" },
 	} {
 		changed := reachable(t, first)
 		change(changed)
@@ -150,6 +151,31 @@ func TestFollow(t *testing.T) {
 	stop()
 	<-ended
 	require.Empty(t, readiness(first))
+}
+
+// The token may come from an optional Secret, which does not exist yet.
+func TestFollowStartsWithoutTheToken(t *testing.T) {
+	c := reachable(t, freeAddress(t))
+	c.HTTP.TokenFile = filepath.Join(t.TempDir(), "token")
+	ctx, stop := context.WithCancel(t.Context())
+	var following sync.WaitGroup
+	defer following.Wait()
+	defer stop()
+	following.Go(func() {
+		Follow(ctx, Following{
+			Load: func() (*config.Config, error) { return c, nil }, Listen: c.HTTP.Listen,
+			Log: func(*config.Config) *slog.Logger { return slog.New(slog.DiscardHandler) },
+		})
+	})
+	warns := func(want bool) func() bool {
+		return func() bool {
+			status, err := launch.Get("http://" + c.HTTP.Listen + "/v1/status")
+			return err == nil && strings.Contains(string(status), c.HTTP.TokenFile+" is missing") == want
+		}
+	}
+	await.True(t, "status reports the file", warns(true))
+	require.NoError(t, os.WriteFile(c.HTTP.TokenFile, []byte("secret"), 0o600))
+	await.True(t, "the token is picked up", warns(false))
 }
 
 // A sidecar starts although its pod does not mount the notification Secret yet, and reports the file until it appears.

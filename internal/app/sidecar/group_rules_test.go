@@ -120,3 +120,14 @@ func warningsAt(address string) []api.Reason {
 	_ = json.NewDecoder(resp.Body).Decode(&body) // the caller retries
 	return body.Warnings
 }
+
+func TestIgnoreRuleEndsWithoutAReload(t *testing.T) {
+	load, write := rulesFile(t, freeAddress(t))
+	write("[{match: g, ignore: true, until: 2100-01-01T00:00:00Z}]")
+	c, err := load()
+	require.NoError(t, err)
+	r := newLiveRules(c)
+	require.True(t, r.list.Load().For("g").Ignore)
+	r.apply(c.Groups.Rules[0].Until)
+	require.False(t, r.list.Load().For("g").Ignore)
+}

@@ -54,6 +54,7 @@ func (s *Sidecar) newServer() (*server, error) {
 		Events: s.events,
 	}
 	o.TraceURL, o.Notifies, o.AlertClaims = h.TraceURL, s.notifies(), s.claims.Encode
+	o.NoReceiver = s.lacksReceiver()
 	if s.config.Network != nil {
 		o.DialPeer = s.config.Network.DialContext
 	}

@@ -61,7 +61,9 @@ func (m *measurement) run(ctx context.Context) {
 		m.widenIfNeeded()
 	}
 	m.polls.requests.Finish()
-	awaitCondition(ctx, maxStall, func() bool { return len(m.config.Connect.StatusTopics) == 0 || m.statusRead.Load() })
+	if len(m.statusTopics(m.View())) > 0 {
+		awaitCondition(ctx, maxStall, m.statusRead.Load)
+	}
 
 	hasCompared := m.compareIfNeeded(ctx)
 	m.watch(ctx, began.Add(commitInterval))

@@ -5,10 +5,12 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/alerts"
 	"github.com/kraftside/kraftside/internal/alerting/notify"
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/platform/pause"
@@ -17,13 +19,13 @@ import (
 
 func (s *Sidecar) notifies() bool { return s.config.Notify.Enabled() && !s.isOneShot() }
 
+func (s *Sidecar) lacksReceiver() bool { return !s.config.Notify.Enabled() && !s.isOneShot() }
+
 // notifyTasks returns the loops that evaluate and deliver alerts. They only read views, so they cannot delay the pipeline.
 func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 	o := notify.Options{
 		Config: &s.config.Notify, Version: s.version, Dir: s.config.Store.Dir, Log: s.log, Count: s.meter.OnNotifications,
-	}
-	if s.config.Network != nil {
-		o.Transport = &http.Transport{DialContext: s.config.Network.DialContext, DisableKeepAlives: true}
+		Previous: s.notifier.Load(), Transport: simulatedTransport(s.config),
 	}
 	n := notify.New(o)
 	s.notifier.Store(n)
@@ -41,14 +43,22 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 	return tasks
 }
 
+// simulatedTransport returns the transport for notifications on a simulated network, and otherwise nil.
+func simulatedTransport(c *config.Config) http.RoundTripper {
+	if c.Network == nil {
+		return nil
+	}
+	return &http.Transport{DialContext: c.Network.DialContext, DisableKeepAlives: true}
+}
+
 func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
+	defer n.Flush()
 	var remaining time.Duration // until the groups are diagnosed again
 	for pause.For(ctx, minDiagnosisInterval) == nil {
 		remaining -= minDiagnosisInterval
-		cluster := cmp.Or(s.config.ClusterName, s.ClusterID())
-		if cluster == "" {
-			continue // the labels would change once the ID is known
-		}
+		id := s.ClusterID()
+		cluster := clusterLabel(s.config, id)
+		rules.LacksClusterID = id == ""
 		v := s.server.handler.OwnedView()
 		// Many lagging groups slow the evaluation down, which must not delay the page for a broker.
 		if isDue := remaining < minDiagnosisInterval/2; !isDue && !rules.HasUnsentOutage(ctx, v, cluster, time.Now()) {
@@ -62,6 +72,11 @@ func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *no
 		o.Publish(&s.notices)
 		remaining = s.diagnosisInterval(o.Unsteady, 1)
 	}
+}
+
+// clusterLabel returns the value of the alerts' cluster label. id is the cluster's ID, or "" if that is not known.
+func clusterLabel(c *config.Config, id string) string {
+	return cmp.Or(slices.Concat([]string{c.ClusterName, id}, c.Kafka.Bootstrap, c.Metadata.Controllers, []string{"unknown"})...)
 }
 
 // alertRecords implements web.Options.AlertRecords.

@@ -9,7 +9,7 @@
 // reports as loading. With TLS and SCRAM, a connection takes six round trips, during which franz-go sends that broker nothing
 // else. The query therefore connects to all brokers concurrently, and previews the group from their responses.
 //
-// groups.rules and topics.rules are the only settings that change without a restart of the worker. A task polls the
+// The group, topic and broker rules are the only settings that change without a restart of the worker. A task polls the
 // configuration file, and swaps an immutable grouprules.List, which callers fetch for each use.
 package sidecar
 
@@ -103,8 +103,8 @@ type Sidecar struct {
 	hasAnswered  atomic.Bool         // Look has returned
 	claims       alerts.Claims
 	notices      alerts.Notices
-	notifier     atomic.Pointer[notify.Notifier] // nil without notifications
-	statusRead   atomic.Bool                     // see readConnectStatus
+	notifier     *atomic.Pointer[notify.Notifier] // the latest one, also of a predecessor in this process; holds nil without notifications
+	statusRead   atomic.Bool                      // see readConnectStatus
 	wrongNodeID  atomic.Pointer[api.Reason]
 	locateErr    error // why the log directory was not found at startup, or nil
 
@@ -137,6 +137,9 @@ func (s *Sidecar) run(ctx context.Context) error {
 		s.log.Info("starting kraftside", "version", s.version, "ui", localURL(&s.config.HTTP))
 		s.log.Debug("using this configuration", "configuration", effective)
 	}
+	if s.lacksReceiver() {
+		s.log.Warn("no receiver is configured, so nobody is paged", "remedy", "see kraftside help notifications")
+	}
 	if k := &s.config.Kafka; len(k.IgnoredProperties) > 0 {
 		s.log.Info("ignoring client properties", "file", k.CommandConfig, "properties", k.IgnoredProperties)
 	}
@@ -165,6 +168,7 @@ func (s *Sidecar) run(ctx context.Context) error {
 		}
 		again.extraReasons, again.follows, again.reopened = s.extraReasons, s.follows, errors.Is(ended, errReadable)
 		again.rules = s.rules // s.config has the rules from startup
+		again.notifier = s.notifier
 		s = again
 	}
 }
@@ -190,6 +194,7 @@ func prepare(c *config.Config, clusterID, version string, log *slog.Logger) (*Si
 		config: c, version: version, log: log, rebuilt: make(chan struct{}, 1), readable: make(chan struct{}, 1),
 		identified: make(chan struct{}), configsAsked: make(chan struct{}), events: web.NewEvents(),
 		backfilled: make(chan struct{}), sourcesChosen: make(chan struct{}), guard: fault.NewGuard(log),
+		notifier: new(atomic.Pointer[notify.Notifier]),
 	}
 	s.rules, s.loadOrder = newLiveRules(c), loadorder.New(nil)
 	s.source.Store(new(string))

@@ -15,7 +15,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// standBy reports over HTTP why the worker is not running, and reads nothing from Kafka. It returns when ctx ends, or
+// standBy reports over HTTP and to the receivers why the worker is not running, and reads nothing from Kafka. It returns when ctx ends, or
 // when the configuration changes, so that the supervisor tries the new configuration immediately.
 func (w *follower) standBy(ctx context.Context, state supervisor.State) {
 	c := w.Partial()
@@ -27,6 +27,9 @@ func (w *follower) standBy(ctx context.Context, state supervisor.State) {
 	defer serving.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	if alert := openWorkerAlert(c, &state, w.Version, log); alert != nil {
+		serving.Go(func() { alert.runInStandby(ctx, &state) })
+	}
 	l := listening{await: func(ctx context.Context) { awaitOtherListener(ctx, c, log) }}
 	serving.Go(func() {
 		l.run(ctx, c.HTTP.Listen, log, "listening", "HTTP server failed", func(ctx context.Context, on net.Listener) error {
@@ -36,7 +39,8 @@ func (w *follower) standBy(ctx context.Context, state supervisor.State) {
 				return err
 			}
 			server, err := web.NewStandby(web.Options{
-				Access: web.Access{TLS: tlsFiles(&c.HTTP)}, Reasons: reason, Metrics: meter.Handler(), Log: log,
+				Access:  web.Access{TLS: tlsFiles(&c.HTTP), TokenFile: c.HTTP.TokenFile},
+				Reasons: reason, Metrics: meter.Handler(), Log: log,
 			})
 			if err != nil {
 				return err

@@ -62,7 +62,7 @@ func (s *Sidecar) sourceTasks(restart context.CancelCauseFunc) tasks {
 	if s.contacts != nil && s.config.Focus == "" {
 		all["the listener checks"] = s.contacts.Run
 	}
-	if len(s.config.Connect.StatusTopics) > 0 {
+	if s.config.ReadsConnectStatus() {
 		all["the Kafka Connect status tail"] = s.readConnectStatus
 	}
 	s.brokerLog.addTasks(all, s.View)

@@ -146,7 +146,9 @@ func describeQuote(clock humanize.Clock, q *applog.Quote, log *applog.Report) st
 			text += " (also logged in " + humanize.And(humanize.Limit(q.AlsoIn, 1)) + ")"
 		}
 	}
-	if len(q.Lines) == 0 {
+	if q.Exception != "" {
+		text += ": an entry with " + q.Exception
+	} else if len(q.Lines) == 0 {
 		text += ": an entry of the kind " + string(q.Kind)
 	}
 	if !log.HasText {

@@ -65,7 +65,8 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 	for i := range shown {
 		f := &shown[i].Finding
 		sharesCause := func(g api.GroupFinding) bool {
-			return f.SharedCause() != "" && g.SharedCause() == f.SharedCause() && g.Severity == f.Severity
+			isAlike := f.SharedCause() != "" && g.SharedCause() == f.SharedCause() && g.Severity == f.Severity
+			return isAlike && g.Cohort == nil && shown[i].Cohort == nil
 		}
 		if slices.ContainsFunc(shown[:i], sharesCause) {
 			continue
@@ -74,7 +75,12 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 		if len(shown[i].Labels) > 0 {
 			text += " " + t.Dim("["+labelsText(shown[i].Labels)+"]")
 		}
-		rows = append(rows, []string{bySeverity(t, humanize.Name(f.Severity), f), text})
+		severity := bySeverity(t, humanize.Name(f.Severity), f)
+		if c := shown[i].Cohort; c != nil {
+			rows = append(rows, []string{severity, humanize.Escape(c.Summary) + " For example:"}, []string{"", text})
+		} else {
+			rows = append(rows, []string{severity, text})
+		}
 		if why := describe.WhyNotSent(f); why != "" {
 			rows = append(rows, []string{"", "not sent: " + why})
 		}
@@ -89,8 +95,10 @@ func (a *Status) attention(t *display.Text) []api.GroupFinding {
 		}
 	}
 	t.Fit("  ", rows)
-	if all.Count > len(shown) {
+	if represented, _ := merge.Represented(shown); all.Count > represented {
 		t.Printf("  %s\n", unlistedText(all, len(shown)))
+	} else if represented > len(shown) {
+		t.Printf("  to list them, run kraftside groups --severity critical,warning\n")
 	}
 	return slices.Concat(shown, explained)
 }
@@ -124,10 +132,24 @@ func (a *Status) ownProblems() (own *api.Attention, explained []api.GroupFinding
 	return own, explained
 }
 
-// ignored names the groups that are not critical only because of a group rule.
+// ignored says what the rules ignore, and names the groups that are not critical only because of a rule.
 func (a *Status) ignored(t *display.Text) {
-	if len(a.IgnoredGroups) > 0 {
+	if len(a.IgnoreRules)+len(a.IgnoredGroups) > 0 {
 		paragraph(t)
+	}
+	var permanent []string
+	for _, r := range a.IgnoreRules {
+		subjects := r.Kind + "s matching " + humanize.Escape(r.Match)
+		if r.Until == 0 {
+			permanent = append(permanent, subjects)
+		} else {
+			t.Sentence("", t.Yellow("ignoring "+subjects+" until "+t.Clock.Minute(int64(r.Until))), 2)
+		}
+	}
+	if len(permanent) > 0 {
+		t.Sentence("", t.Dim("always ignoring "+humanize.And(humanize.Limit(permanent, humanize.MaxListed))), 2)
+	}
+	if len(a.IgnoredGroups) > 0 {
 		t.Sentence("", t.Dim("ignored by group rules, but otherwise critical: "+strings.Join(humanize.Names(a.IgnoredGroups), ", ")), 2)
 	}
 }
@@ -135,7 +157,8 @@ func (a *Status) ignored(t *display.Text) {
 // unlistedText counts the groups that need attention after the first listed ones, and says how to list them.
 func unlistedText(a *api.Attention, listed int) string {
 	critical, warning := merge.Unlisted(a, listed)
-	more := a.Count - listed
+	represented, _ := merge.Represented(a.Groups[:listed])
+	more := a.Count - represented
 	var counts, severities []string
 	if critical > 0 {
 		counts = append(counts, fmt.Sprintf("%d critical", critical))

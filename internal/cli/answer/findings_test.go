@@ -4,10 +4,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/text/display"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -58,4 +60,13 @@ func TestStatusShowsASharedCauseOnce(t *testing.T) {
   critical   a problem of d
   warning    a problem of f
 `)
+}
+
+func TestStatusSaysWhatIsIgnored(t *testing.T) {
+	now := time.Date(2027, 3, 1, 20, 0, 0, 0, time.UTC)
+	text := display.NewText(&display.Output{Clock: humanize.Clock{Now: now, Zone: time.UTC}})
+	NewStatus(&api.Status{IgnoreRules: []api.IgnoreRule{
+		{Kind: "broker", Match: "3", Until: api.Time(now.Add(2 * time.Hour).UnixMilli())}, {Kind: "group", Match: "^test-"},
+	}}, false).ignored(text)
+	require.Equal(t, "ignoring brokers matching 3 until 22:00 UTC\nalways ignoring groups matching ^test-", strings.TrimSpace(string(text.Bytes())))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/cohort"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -38,6 +39,7 @@ func NewIncidentList(incidents []api.Incident, period string, s Scope) *Incident
 		}
 		return n
 	}
+	incidents = merge.FoldIncidents(incidents, cohort.MinGroups) // a cohort may span several pages
 	slices.SortFunc(incidents, func(a, b api.Incident) int { return cmp.Or(rank(&a)-rank(&b), merge.CompareIncidents(&a, &b)) })
 	list := &IncidentList{all: incidents, Scope: s, Period: period}
 	list.Incidents, list.ClusterIncidents = merge.SplitIncidents(incidents)
@@ -71,6 +73,9 @@ func (a *IncidentList) Text(t *display.Text) {
 		row := []string{
 			subject.OfIncident(i).String(), t.Severity(humanize.Name(i.Severity), i.Severity == "critical", true), began,
 			durationCell(i), kindText(i.Finding.Kind),
+		}
+		if i.Cohort != nil {
+			row[len(row)-1] += ", with at least " + humanize.Count(i.Cohort.Groups-1, "other group")
 		}
 		if i.Impact.Groups > 0 {
 			row[len(row)-1] += ", affecting " + humanize.Count(i.Impact.Groups, "group")

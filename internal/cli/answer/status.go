@@ -207,6 +207,9 @@ func (a *Status) background(t *display.Text) {
 	if a.hasSidecars() {
 		rows = append(rows, []string{a.instancesLabel(), a.answering(t)})
 	}
+	if a.NoReceiver {
+		rows = append(rows, []string{"alerts", t.Yellow("no receiver, so nobody is paged") + "; see kraftside help notifications"})
+	}
 	detailed := t.Wide || a.isImpaired()
 	if detailed || a.Committed != nil { // the reader needs to know where files end
 		rows = append(rows, a.logRows(t)...)

@@ -40,6 +40,13 @@ func TestStatusIsCalmOnlyIfComplete(t *testing.T) {
 	require.Regexp(t, `^INCOMPLETE `, statusText(s, display.TextFormat))
 }
 
+func TestStatusSaysThatNobodyIsPaged(t *testing.T) {
+	s := healthyStatus()
+	require.NotContains(t, statusText(s, display.TextFormat), "paged")
+	s.NoReceiver = true
+	require.Regexp(t, `(?s)^NO PROBLEM SEEN .*\nalerts +no receiver, so nobody is paged; see kraftside help notifications\n`, statusText(s, display.TextFormat))
+}
+
 func TestStatusLeadsWithWhatIsBroken(t *testing.T) {
 	s := healthyStatus()
 	s.Warnings = []api.Reason{{What: "the disk is full"}}

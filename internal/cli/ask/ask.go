@@ -26,6 +26,9 @@ import (
 // DefaultServer is the default address of a sidecar on this host.
 const DefaultServer = "http://127.0.0.1:9464"
 
+// DefaultTokenFile is where the Debian package and the installation guide put the instances' token.
+const DefaultTokenFile = "/etc/kraftside/token"
+
 // DefaultTimeout is the default request timeout. It is long enough for a sidecar to time out on an unresponsive peer
 // and still respond.
 const DefaultTimeout = 15 * time.Second
@@ -36,8 +39,10 @@ type Config struct {
 	Servers []string
 	// Timeout limits one request, including reading the response. Zero means DefaultTimeout.
 	Timeout time.Duration
-	// TokenFile contains the bearer token on its first line. It is reread for every request.
+	// TokenFile contains the token on its first line. It is reread for every request.
 	TokenFile string
+	// DefaultTokenFile replaces an empty TokenFile for http:// servers, if the user can read it.
+	DefaultTokenFile string
 	// CAFile contains the CA certificates that verify servers, replacing the system trust store. CertFile and KeyFile
 	// are the client certificate and key for mTLS. All are PEM files.
 	CAFile, CertFile, KeyFile string

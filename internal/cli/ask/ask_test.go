@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -163,17 +164,48 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// elsewhere starts a sidecar server that treats every client as remote.
+// elsewhere starts a sidecar server that trusts no client for being local.
 func elsewhere(t *testing.T, access web.Access) *httptest.Server {
 	c := webtest.New(t, pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})
-	handler, err := web.New(web.Options{View: c.View, Access: access, Now: c.Now})
+	access.DistrustLoopback = true
+	server, err := web.New(web.Options{View: c.View, Access: access, Now: c.Now})
 	require.NoError(t, err)
-	s := httptest.NewServer(asSidecar(func(w http.ResponseWriter, r *http.Request) {
-		r.Header.Set("X-Forwarded-For", "10.0.0.1")
-		handler.ServeHTTP(w, r)
-	}))
-	t.Cleanup(s.Close)
-	return s
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	stopped := make(chan error)
+	go func() { stopped <- server.Serve(t.Context(), l) }()
+	t.Cleanup(func() { require.NoError(t, <-stopped) })
+	return &httptest.Server{URL: "http://" + l.Addr().String()}
+}
+
+// The token is sent only to a server with a verified certificate, and the default token not even there.
+func TestTokenIsNotSentInClearText(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "token")
+	require.NoError(t, os.WriteFile(path, []byte("s3cret\n"), 0o600))
+	var sent string
+	record := asSidecar(func(w http.ResponseWriter, r *http.Request) {
+		sent = r.Header.Get("Authorization")
+		fmt.Fprint(w, `{"groups":[]}`)
+	})
+	plain, secure := httptest.NewServer(record), httptest.NewTLSServer(record)
+	defer plain.Close()
+	defer secure.Close()
+	ca := filepath.Join(t.TempDir(), "ca.pem")
+	require.NoError(t, os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}), 0o600))
+	for _, c := range []struct {
+		config Config
+		server *httptest.Server
+		want   string
+	}{
+		{Config{TokenFile: path}, plain, ""},
+		{Config{DefaultTokenFile: path}, plain, ""},
+		{Config{TokenFile: path, CAFile: ca}, secure, "Bearer s3cret"},
+		{Config{DefaultTokenFile: path, CAFile: ca}, secure, ""},
+	} {
+		_, err := newClient(t, c.config, c.server).Groups(t.Context(), Query{})
+		require.NoError(t, err)
+		require.Equal(t, c.want, sent)
+	}
 }
 
 func TestAccess(t *testing.T) {
@@ -186,18 +218,20 @@ func TestAccess(t *testing.T) {
 	right, wrong := token("right", "\n  s3cret \nother\n"), token("wrong", "none of theirs\n")
 	guarded := elsewhere(t, web.Access{TokenFile: right})
 
-	_, err := newClient(t, Config{TokenFile: right}, guarded).Groups(t.Context(), Query{})
-	require.NoError(t, err)
+	for _, c := range []Config{{TokenFile: right}, {DefaultTokenFile: right}, {TokenFile: token("second", "other"), DefaultTokenFile: wrong}} {
+		_, err := newClient(t, c, guarded).Groups(t.Context(), Query{})
+		require.NoError(t, err)
+	}
 
 	for name, c := range map[string]struct {
 		config Config
 		server *httptest.Server
 		want   string
 	}{
-		"no token":    {Config{}, guarded, "access denied: a token is required; pass --token-file"},
+		"no token":    {Config{DefaultTokenFile: filepath.Join(dir, "none")}, guarded, "access denied: a token is required; pass --token-file"},
 		"wrong token": {Config{TokenFile: wrong}, guarded, "kraftside does not accept the token in " + wrong},
 		"other host": {Config{}, elsewhere(t, web.Access{}),
-			"access denied: the instance accepts only local clients; use kubectl"},
+			"access denied: the instance has no token, and accepts only local clients"},
 	} {
 		_, err := newClient(t, c.config, c.server).Groups(t.Context(), Query{})
 		require.ErrorContains(t, err, c.want, name)

@@ -16,7 +16,6 @@ import (
 
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/platform/pause"
-	"github.com/kraftside/kraftside/internal/platform/textfile"
 	"github.com/kraftside/kraftside/internal/serve/protocolversion"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
@@ -28,7 +27,8 @@ type responseError struct {
 	server *server
 	status int
 	body   api.ErrorBody
-	token  string // path of the token file used for the request
+	// tokenAdvice says what to do if the server requires a token.
+	tokenAdvice string
 	// reasons is set instead of body by a sidecar that cannot serve any query, such as an idle one.
 	reasons []api.Reason
 }
@@ -55,15 +55,11 @@ func (r *responseError) Error() string {
 			r.status, r.hint())
 	}
 	switch {
-	case r.status == http.StatusUnauthorized && r.token != "":
-		return fmt.Sprintf("query %s: access denied: kraftside does not accept the token in %s; "+
-			"use a token from its http.token-file", r.server, r.token)
 	case r.status == http.StatusUnauthorized:
-		text = "access denied: a token is required; pass --token-file with a token from the instance's " +
-			"http.token-file, or run this command on the instance's host (unless http.trust-loopback is false)"
+		text = "access denied: " + r.tokenAdvice
 	case r.status == http.StatusForbidden:
-		text = "access denied: the instance accepts only local clients; use kubectl exec or kubectl port-forward to " +
-			"connect from its host, or set http.token-file on the instance and pass --token-file"
+		text = "access denied: the instance has no token, and accepts only local clients that run as root or as its own user; " +
+			"use sudo, kubectl exec or kubectl port-forward, or create the instance's http.token-file and pass --token-file"
 	case r.body.Code == codeNotFound, r.body.Code == codeLoading, r.body.Code == codeBadRequest, r.body.Code == codeTooLarge:
 		return fmt.Sprintf("%.1000s", text)
 	case r.body.Code == codeIncomplete:
@@ -169,7 +165,7 @@ func (c *Client) once(ctx context.Context, s *server, target string, sent []byte
 	// These requests are read-only, so let net/http retry them when an idle connection was closed, as requests between
 	// sidecars do. A nil value marks the request as idempotent without sending the header.
 	r.Header["Idempotency-Key"] = nil
-	if err := c.authorize(r); err != nil {
+	if err := c.authorize(r, s); err != nil {
 		return nil, err
 	}
 	response, err := c.http.Do(r)
@@ -204,21 +200,11 @@ func checkVersion(s *server, response *http.Response) error {
 	return nil
 }
 
-// authorize adds the client's bearer token to r, if a token is configured.
-func (c *Client) authorize(r *http.Request) error {
-	if c.config.TokenFile == "" {
-		return nil
-	}
-	token, err := readToken(c.config.TokenFile)
-	if err != nil {
-		return cli.Errorf(cli.BadUsage, "--token-file: %w", err)
-	}
-	r.Header.Set("Authorization", "Bearer "+token)
-	return nil
-}
-
 func (c *Client) refused(s *server, status int, body []byte) error {
-	r := &responseError{server: s, status: status, token: c.config.TokenFile}
+	r := &responseError{server: s, status: status}
+	if status == http.StatusUnauthorized {
+		r.tokenAdvice = c.tokenAdvice(s)
+	}
 	var parsed struct {
 		api.Error
 		Reasons []api.Reason
@@ -265,18 +251,4 @@ func (c *Client) ifBroker() string {
 		return "; --server does not take the address of a Kafka broker"
 	}
 	return "; if this is a Kafka broker, use --bootstrap-server instead of --server"
-}
-
-// readToken returns the first non-empty line of a file.
-func readToken(path string) (string, error) {
-	b, err := textfile.Read(path, maxFile)
-	if err != nil {
-		return "", err
-	}
-	for line := range strings.Lines(string(b)) {
-		if token := strings.TrimSpace(line); token != "" {
-			return token, nil
-		}
-	}
-	return "", fmt.Errorf("read %s: the file contains no token", path)
 }

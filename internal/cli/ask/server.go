@@ -1,6 +1,7 @@
 package ask
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"net"
@@ -86,7 +87,7 @@ func newTransport(c *Config) (http.RoundTripper, error) {
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
-	return &http.Transport{
+	direct := &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
 		DialContext:            dial,
 		TLSClientConfig:        t,
@@ -95,7 +96,8 @@ func newTransport(c *Config) (http.RoundTripper, error) {
 		MaxResponseHeaderBytes: 64 << 10,
 		MaxIdleConnsPerHost:    6, // matches a browser's limit
 		IdleConnTimeout:        30 * time.Second,
-	}, nil
+	}
+	return newTokenTransport(direct, cmp.Or(c.TokenFile, c.DefaultTokenFile)), nil
 }
 
 // maxFile is the maximum size of a certificate, key or token file, in bytes.

@@ -11,11 +11,11 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/kraftside/kraftside/internal/serve/protocolversion"
+	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Page returns a handler that proxies web UI requests to one of the servers, adding the client's token and certificate.
+// Page returns a handler that proxies web UI requests to one of the servers, with the client's credentials instead of theirs.
 // The caller is responsible for access control. Page returns an error if no server can serve the web UI.
 func (c *Client) Page(ctx context.Context) (http.Handler, error) {
 	if local, is := c.config.Transport.(inProcess); is { // its transport cannot stream events
@@ -48,23 +48,32 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s := p.client.servers[at]
 	r = r.Clone(r.Context())
 	r.Header.Del("Cookie") // cookies belong to other applications on localhost
-	if err := p.client.authorize(r); err != nil {
+	if err := p.client.authorize(r, s); err != nil {
 		BadGateway(w, err)
 		return
 	}
 	(&httputil.ReverseProxy{
 		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(s.base) },
-		ModifyResponse: func(response *http.Response) error { return checkVersion(s, response) },
+		ModifyResponse: func(response *http.Response) error { return p.check(s, response) },
 		Transport:      p.client.http.Transport,
 		ErrorLog:       log.New(io.Discard, "", 0), // the web UI reports interrupted streams
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
 			p.current.CompareAndSwap(at, (at+1)%int64(len(p.client.servers)))
-			if _, isOtherVersion := errors.AsType[*protocolversion.MismatchError](err); !isOtherVersion {
+			if _, isWorded := errors.AsType[*cli.Error](err); !isWorded {
 				err = p.client.unreachable(s, err)
 			}
 			BadGateway(w, err)
 		},
 	}).ServeHTTP(w, r)
+}
+
+// check returns an error for a response that the web UI would misread. That includes a demand for a token, which the web UI
+// would prompt for, although only the proxy's own credentials reach the server.
+func (p *proxy) check(s *server, response *http.Response) error {
+	if response.StatusCode == http.StatusUnauthorized {
+		return cli.Errorf(cli.Failed, "query %s: access denied: %s", s, p.client.tokenAdvice(s))
+	}
+	return checkVersion(s, response)
 }
 
 // BadGateway tells the web UI that its sidecar cannot be reached.

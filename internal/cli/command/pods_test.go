@@ -188,22 +188,22 @@ func TestPodFaults(t *testing.T) {
 		assert.Equal(t, plain, got)
 	})
 	t.Run("ui", func(t *testing.T) {
-		local := newLocalRoutes([]string{strings.Replace(shop.server, " ", "=", 1)}, []string{"--kubeconfig=" + shop.kubeconfig}, nil, time.Now)
-		post := func(path, secret, body string) *httptest.ResponseRecorder {
-			r, w := httptest.NewRequest(http.MethodPost, localPath+path, strings.NewReader(body)), httptest.NewRecorder()
-			r.Header.Set("Authorization", "Bearer "+secret)
-			local.mount(http.NotFoundHandler()).ServeHTTP(w, r)
-			return w
+		local := newLocalRoutes(newUIToken(), []string{strings.Replace(shop.server, " ", "=", 1)}, []string{"--kubeconfig=" + shop.kubeconfig}, nil, time.Now)
+		server := httptest.NewServer(local.mount(http.NotFoundHandler()))
+		defer server.Close()
+		token := string(local.token)
+		post := func(path, secret, body string) uiResponse {
+			return requestUI(t, "POST", server.URL+localPath+path, secret, body)
 		}
 		for _, secret := range []string{"", "guess", local.ticket} {
-			assert.Equal(t, http.StatusForbidden, post("explain?group=oom", secret, "").Code)
+			assert.Equal(t, http.StatusUnauthorized, post("explain?group=oom", secret, "").status)
 		}
-		assert.Contains(t, post("token", local.ticket, "").Body.String(), local.token)
-		assert.Equal(t, http.StatusForbidden, post("token", local.ticket, "").Code, "the ticket is spent")
-		assert.Contains(t, post("explain?group=oom", local.token, "").Body.String(), "OOM-killed")
-		assert.Contains(t, post("explain?group=--all", local.token, "").Body.String(), "no group", "a name is never a flag")
+		assert.Contains(t, post("token", local.ticket, "").body, token)
+		assert.Equal(t, http.StatusUnauthorized, post("token", local.ticket, "").status, "the ticket is spent")
+		assert.Contains(t, post("explain?group=oom", token, "").body, "OOM-killed")
+		assert.Contains(t, post("explain?group=--all", token, "").body, "no group", "a name is never a flag")
 		dump := "\"retries\" #1 prio=5\n\tat java.net.Socket.read(Socket.java:1)\n\tat shop.Ledger.store(Ledger.java:40)\n"
-		assert.Contains(t, post("explain?group=retries&log", local.token, dump).Body.String(), "Ledger.store")
+		assert.Contains(t, post("explain?group=retries&log", token, dump).body, "Ledger.store")
 	})
 	t.Run("mcp", func(t *testing.T) {
 		got := startMCP(t, "mcp --pods --kubeconfig "+shop.kubeconfig+" "+shop.server)("explain", `{"group":"exits"}`)
@@ -212,22 +212,6 @@ func TestPodFaults(t *testing.T) {
 			assert.NotContains(t, text, "currency")
 		}
 	})
-}
-
-func TestUITicketExpires(t *testing.T) {
-	for wait, want := range map[time.Duration]int{30 * time.Second: http.StatusOK, 2 * time.Minute: http.StatusForbidden} {
-		now := time.Now()
-		local := newLocalRoutes(nil, nil, nil, func() time.Time { return now })
-		now = now.Add(wait)
-		exchange := func(secret string) int {
-			r, w := httptest.NewRequest(http.MethodPost, localPath+"token", nil), httptest.NewRecorder()
-			r.Header.Set("Authorization", "Bearer "+secret)
-			local.mount(http.NotFoundHandler()).ServeHTTP(w, r)
-			return w.Code
-		}
-		assert.Equal(t, want, exchange(local.ticket), wait)
-		assert.Equal(t, http.StatusOK, exchange(local.token), "the printed token does not expire")
-	}
 }
 
 func TestEveryCommandThatReadsLogsCanOmitQuotes(t *testing.T) {

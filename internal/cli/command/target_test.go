@@ -10,6 +10,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/serve/protocolversion"
+	"github.com/kraftside/kraftside/internal/serve/tokentls"
 )
 
 func TestTargets(t *testing.T) {
@@ -18,14 +19,18 @@ func TestTargets(t *testing.T) {
 	t.Setenv("KRAFTSIDE_SERVER_TOKEN_FILE", "of-another-cluster")
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("token", []byte("secret\r\n"), 0o600))
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	keys := tokentls.Keys{tokentls.NewKey("secret")}
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		protocolversion.Set(w.Header())
-		if r.URL.Path != "/v1/groups" || r.Header.Get("Authorization") != "Bearer secret" {
+		if r.URL.Path != "/v1/groups" || !keys.Accept(r.TLS) {
 			w.WriteHeader(http.StatusNotFound)
 		}
 		_, _ = w.Write([]byte(`{"groups":[{"group":"payments"}],"error":{"code":"notFound"}}`))
 	}))
-	defer server.Close()
+	// The error only reports that the server was closed.
+	go func() { _ = tokentls.Serve(server.Config, server.Listener, func() tokentls.Keys { return keys }) }()
+	defer server.Config.Close()
+	server.URL = "http://" + server.Listener.Addr().String()
 	require.Contains(t, runLine("target add prod --token-file token --server "+server.URL).stdout, "1 target in ")
 	t.Chdir(t.TempDir())
 	require.Contains(t, runLine("groups --target prod -o json").stdout, "payments")

@@ -34,16 +34,16 @@ func uiCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "ui",
 		Short: "Open the web UI in a browser",
-		Long: `ui serves the web UI on this machine, with a proxy to an instance, and opens it in a browser. The proxy adds your token and
-client certificate to each request, and fails over to another instance if one becomes unreachable. While it runs, any
-user on this machine can access the web UI and the HTTP API through it. Looking at a group's pods or at a log file
-needs the token that ui prints.
+		Long: `ui serves the web UI on this machine, with a proxy to an instance, and opens it in a browser. The proxy connects with
+your credentials, and fails over to another instance if one becomes unreachable. To keep other users of this machine
+out, it serves data only to a browser that has opened the printed URL, which contains a token.
 If the default port is in use, ui picks a free one. With several targets, it opens an overview of the clusters.`,
 		Example: `  kraftside ui --target prod
   kraftside ui --server broker-1:9464 --token-file token --no-browser`,
 		Args: takes(0, 0, "expected no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			page, targets, err := s.page(out)
+			token := newUIToken()
+			page, targets, err := s.page(out, token)
 			if err != nil {
 				return err
 			}
@@ -62,7 +62,7 @@ If the default port is in use, ui picks a free one. With several targets, it ope
 					flags = append(flags, flag)
 				}
 			}
-			return serveUI(c.Context(), out, l, page, newLocalRoutes(flags, podsFlags, targets, out.Now), !noBrowser)
+			return serveUI(c.Context(), out, l, page, newLocalRoutes(token, flags, podsFlags, targets, out.Now), !noBrowser)
 		},
 	}
 	c.Flags().Uint16Var(&port, "port", uiPort, "local `PORT` to listen on; 0 picks a free port")
@@ -75,34 +75,34 @@ If the default port is in use, ui picks a free one. With several targets, it ope
 }
 
 // page returns the web UI, and the names of the targets if there are several.
-func (s *sidecarFlags) page(out *display.Output) (_ http.Handler, targets []string, _ error) {
+func (s *sidecarFlags) page(out *display.Output, token uiToken) (_ http.Handler, targets []string, _ error) {
 	if clusters, err := s.clusters(); err != nil {
 		return nil, nil, err
 	} else if clusters != nil {
 		for _, c := range clusters {
 			targets = append(targets, c.name)
 		}
-		return clustersPage(clusters), targets, nil
+		return clustersPage(clusters, token), targets, nil
 	}
 	client, _, err := s.connect(out)
 	if err != nil {
 		return nil, nil, err
 	}
 	proxy, err := client.Page(s.command.Context())
-	return ownPage("/", proxy), nil, err
+	return ownPage("/", proxy, token), nil, err
 }
 
-// ownPage serves this binary's web UI, and passes the requests that match pattern to a sidecar. A sidecar's own script could read other
-// clusters, or the pods, with the user's credentials, so its responses cannot run any.
-func ownPage(pattern string, sidecar http.Handler) http.Handler {
+// ownPage serves this binary's web UI, and passes the requests that match pattern to a sidecar if they have the token. A
+// sidecar's own script could read other clusters, or the pods, with the user's credentials, so its responses cannot run any.
+func ownPage(pattern string, sidecar http.Handler, token uiToken) http.Handler {
 	page := http.NewServeMux()
 	for file, h := range ui.Routes() {
 		page.Handle(file, h)
 	}
-	page.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+	page.Handle(pattern, token.require(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", "sandbox; default-src 'none'")
 		sidecar.ServeHTTP(w, r)
-	})
+	}))
 	return page
 }
 
@@ -111,9 +111,9 @@ func serveUI(ctx context.Context, out *display.Output, l net.Listener, page http
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	address := fmt.Sprintf("http://%s/", l.Addr())
-	withToken := address + "#/?token=" + local.token
+	withToken := address + "#/?token=" + string(local.token)
 	if err := out.Print(map[string]string{"url": address, "urlWithToken": withToken}, func(t *display.Text) {
-		t.Printf("Serving the web UI at %s (press Ctrl-C to stop).\nTo let it read pods and logs, open %s\n", address, withToken)
+		t.Printf("Serving the web UI at %s (press Ctrl-C to stop).\n", withToken)
 	}); err != nil {
 		return errors.Join(err, l.Close())
 	}

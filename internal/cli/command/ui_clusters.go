@@ -15,10 +15,10 @@ import (
 const overviewPath, clusterPath = "/-/targets", "/-/target/"
 
 // clustersPage serves an overview, and the web UI for each cluster.
-func clustersPage(all []*savedCluster) http.Handler {
+func clustersPage(all []*savedCluster, token uiToken) http.Handler {
 	mux := http.NewServeMux()
 	mount := func(prefix, pattern string, api http.Handler) {
-		mux.Handle(prefix+"/", http.StripPrefix(prefix, ownPage(pattern, api)))
+		mux.Handle(prefix+"/", http.StripPrefix(prefix, ownPage(pattern, api, token)))
 	}
 	o := &overview{clusters: all, lines: make([]answer.Cluster, len(all)), isRefreshing: make([]bool, len(all))}
 	for _, c := range all {

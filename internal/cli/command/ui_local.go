@@ -2,7 +2,6 @@ package command
 
 import (
 	"crypto/rand"
-	"crypto/subtle"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -22,14 +21,13 @@ import (
 // localPath is the prefix of the routes that read the application's side. internal/serve/ui/src/local.ts calls them.
 const localPath = "/-/local/"
 
-// localRoutes lets the web UI run explain with the user's kubeconfig, or with a log. Other users of the machine can reach the port, so
-// the routes need a token.
+// localRoutes lets the web UI run explain with the user's kubeconfig, or with a log.
 type localRoutes struct {
 	// flags selects the cluster, unless there are several targets, and may disable quotes. podsFlags says where the consumers run.
 	flags, podsFlags, targets []string
 	now                       func() time.Time
 
-	token string
+	token uiToken
 	// ticket can be exchanged for the token once, until ticketExpiry. It is for the browser's command line, which other users can read.
 	ticket       string
 	ticketExpiry time.Time
@@ -40,34 +38,31 @@ type localRoutes struct {
 // ticketLifetime leaves a browser time to start. If it never opens the URL, the ticket must not stay valid in the process list.
 const ticketLifetime = time.Minute
 
-func newLocalRoutes(flags, podsFlags, targets []string, now func() time.Time) *localRoutes {
+func newLocalRoutes(token uiToken, flags, podsFlags, targets []string, now func() time.Time) *localRoutes {
 	return &localRoutes{
 		flags: flags, podsFlags: podsFlags, targets: targets, now: now, running: make(chan struct{}, 1),
-		token: rand.Text(), ticket: rand.Text(), ticketExpiry: now().Add(ticketLifetime),
+		token: token, ticket: rand.Text(), ticketExpiry: now().Add(ticketLifetime),
 	}
 }
 
-// redeemTicket reports whether a request presents the ticket while it is valid, and spends the ticket if so.
+// redeemTicket reports whether a request presents the ticket while it is valid, and spends the ticket if so. Another user
+// could read the ticket and be faster than the browser, so the request must also come from this user.
 func (l *localRoutes) redeemTicket(r *http.Request) bool {
-	return presents(r, l.ticket) && l.now().Before(l.ticketExpiry) && !l.isSpent.Swap(true)
+	return presents(r, l.ticket) && web.IsFromOwnUser(r) && l.now().Before(l.ticketExpiry) && !l.isSpent.Swap(true)
 }
 
 func (l *localRoutes) mount(page http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", page)
 	mux.HandleFunc("POST "+localPath+"token", func(w http.ResponseWriter, r *http.Request) {
-		if presents(r, l.token) || l.redeemTicket(r) {
+		if presents(r, string(l.token)) || l.redeemTicket(r) {
 			respond(w, http.StatusOK, l.token)
 		} else {
-			refuse(w, http.StatusForbidden, "forbidden", "open the URL that kraftside ui has printed")
+			demandUIToken(w)
 		}
 	})
-	mux.HandleFunc("POST "+localPath+"explain", l.explain)
+	mux.Handle("POST "+localPath+"explain", l.token.require(l.explain))
 	return mux
-}
-
-func presents(r *http.Request, secret string) bool {
-	return subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+secret)) == 1
 }
 
 func respond(w http.ResponseWriter, status int, v any) {
@@ -84,10 +79,6 @@ func refuse(w http.ResponseWriter, status int, code, message string) {
 // explain responds with an api.Document. With the parameter log, the body is a log or a thread dump. Otherwise the pods are read.
 func (l *localRoutes) explain(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	if !presents(r, l.token) {
-		refuse(w, http.StatusForbidden, "forbidden", "open the URL that kraftside ui has printed")
-		return
-	}
 	line := slices.Concat([]string{"explain", "--output=json"}, l.flags)
 	if l.targets != nil && !slices.Contains(l.targets, q.Get("target")) {
 		refuse(w, http.StatusNotFound, "notFound", "no such target")
@@ -131,7 +122,7 @@ func (l *localRoutes) run(w http.ResponseWriter, r *http.Request, line []string)
 // withRecordedPods lets the demo's web UI run explain --pods. server is the demo's own address, so the command reads the recorded pods
 // instead of the user's kubeconfig, and the route needs no token.
 func withRecordedPods(page http.Handler, server string) http.Handler {
-	l := newLocalRoutes(nil, nil, nil, time.Now)
+	l := newLocalRoutes(newUIToken(), nil, nil, nil, time.Now)
 	mux := http.NewServeMux()
 	mux.Handle("/", page)
 	mux.Handle("GET /-/recorded-pods", web.ForThisHost(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

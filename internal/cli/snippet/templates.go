@@ -26,6 +26,7 @@ func newTemplates() (templates, error) {
 	t.Funcs(template.FuncMap{
 		"include":       t.include,
 		"fail":          func(why string) (string, error) { return "", failError(why) },
+		"lookup":        func(_, _, _, _ string) map[string]any { return nil }, // like `helm template`, this has no cluster
 		"toYaml":        toYAML,
 		"fromYaml":      fromYAML[map[string]any],
 		"fromYamlArray": fromYAML[[]any],

@@ -3,6 +3,7 @@ package workload
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -117,14 +118,20 @@ func (w *Workload) containerTrouble(p *pod, s *containerStatus) *trouble {
 	case "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull":
 		t.cause, t.detail = imagePull, s.Image
 		return t
-	case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
+	case "CreateContainerConfigError", "CreateContainerError":
 		t.cause, t.detail = cannotStart, cmp.Or(s.State.Waiting.Message, reason)
+		return t
+	case "RunContainerError":
+		t.cause, t.detail = cannotStart, withoutCommand(cmp.Or(s.State.Waiting.Message, reason))
 		return t
 	case "ContainerCreating":
 		if e := w.lastEvent(func(e *event) bool {
 			return e.InvolvedObject.UID == p.Metadata.UID && strings.HasPrefix(e.Reason, "Failed")
 		}); e != nil {
-			t.cause, t.detail = cannotStart, e.Message
+			t.cause, t.detail = cannotStart, withoutCommand(e.Message)
+			if strings.HasSuffix(e.Reason, "Hook") { // the message has the hook's command and its output
+				t.detail = e.Reason
+			}
 			return t
 		}
 	}
@@ -281,3 +288,10 @@ func (w *Workload) describeTroubles(all []*trouble) (clause, details string) {
 func quoteSentence(message string) string {
 	return strings.TrimSuffix(applog.Quoted(message), ".") + "."
 }
+
+// failedCommand matches the command in a container runtime's error. A whole command line, with its credentials, ends up there if the
+// pod specifies it as one word.
+var failedCommand = regexp.MustCompile(`(?s)exec: \\*".*"(: stat .*)?: `)
+
+// withoutCommand removes the application's command from the reason why a container did not start.
+func withoutCommand(message string) string { return failedCommand.ReplaceAllString(message, "exec: ") }

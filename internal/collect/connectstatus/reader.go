@@ -25,7 +25,11 @@ const (
 	// maxPartitions is far above Kafka Connect's default of 5.
 	maxPartitions = 200
 	timeout       = 5 * time.Second
+	// askAfterDenial is the time until a denied topic is requested again, because the broker logs each denial.
+	askAfterDenial = 5 * time.Minute
 )
+
+var errDenied = errors.New("kraftside needs READ on it")
 
 // Reader follows one topic. It is not safe for concurrent use.
 type Reader struct {
@@ -37,6 +41,7 @@ type Reader struct {
 	next      map[int32]int64
 	rejected  error                 // why the topic is never read again
 	hasFailed map[kafka.NodeID]bool // by leader, whether its last Fetch failed
+	deniedAt  time.Time
 	decoder   recordbatch.Decoder
 }
 
@@ -66,6 +71,8 @@ func (r *Reader) read(ctx context.Context, topics *image.TopicsImage) (hasMore b
 		r.into.Reset(r.Topic)
 	case r.rejected != nil:
 		return false, r.rejected
+	case time.Since(r.deniedAt) < askAfterDenial:
+		return false, errDenied
 	}
 	byLeader := make(map[kafka.NodeID][]kmsg.FetchRequestTopicPartition)
 	var p image.Partition
@@ -120,7 +127,7 @@ func (r *Reader) fetch(ctx context.Context, leader kafka.NodeID, partitions []km
 		case kerr.OffsetOutOfRange.Code:
 			err, hasMore = r.rewind(ctx, broker, p.Partition), true
 		case kerr.TopicAuthorizationFailed.Code:
-			err = errors.New("kraftside needs READ on it")
+			err, r.deniedAt = errDenied, time.Now()
 		default:
 			err = refusal.ForCode(p.ErrorCode)
 		}

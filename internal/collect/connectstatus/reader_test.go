@@ -90,7 +90,10 @@ func TestDeletedRecordsAreSkipped(t *testing.T) {
 func TestMissingACLIsNamed(t *testing.T) {
 	f := newFixture(t)
 	f.denies = true
-	require.Equal(t, "cannot use status: kraftside needs READ on it", f.round())
+	for range 2 {
+		require.Equal(t, "cannot use status: kraftside needs READ on it", f.round())
+	}
+	require.Equal(t, 1, f.requests, "the broker logs each denial")
 }
 
 func TestAnotherTopicIsReadOnlyOnce(t *testing.T) {

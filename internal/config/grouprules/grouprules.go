@@ -1,16 +1,21 @@
 // Package grouprules matches group names against the rules in the groups.rules setting, in which operators state what
-// kraftside cannot observe: who owns a group, how far behind it may fall, and whether it matters at all. It does the same for topics.rules.
+// kraftside cannot observe: who owns a group, how far behind it may fall, and whether it matters at all. It does the same for topics.rules
+// and brokers.rules.
 package grouprules
 
 import (
 	"encoding/binary"
+	"iter"
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 	"unicode"
+
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // Settings is the combined effect of the rules that match one group. The zero value means that no rule applies.
@@ -30,10 +35,23 @@ type Settings struct {
 // Rule is one entry of groups.rules or topics.rules. A nil field, like an absent label, leaves the decision to later rules. A zero
 // value, like an empty label value, exempts the group from them.
 type Rule struct {
-	Match              *regexp.Regexp // unanchored; never nil
+	Match              *regexp.Regexp // never nil; unanchored, except for a broker's ID
 	Labels             map[string]string
 	MaxLag, MaxSilence *time.Duration
 	Ignore             *bool
+	// Until is when Ignore stops applying, or zero if it has no end. A List does not know the time: see InEffect.
+	Until time.Time
+}
+
+// InEffect returns the rules as they apply at the given time, without the Ignore of those that have ended.
+func InEffect(rules []Rule, now time.Time) []Rule {
+	rules = slices.Clone(rules)
+	for i := range rules {
+		if r := &rules[i]; !r.Until.IsZero() && !now.Before(r.Until) {
+			r.Ignore, r.Until = nil, time.Time{}
+		}
+	}
+	return rules
 }
 
 // The cache holds about 40,000 groups with names of typical length. Group names are untrusted, and short-lived groups
@@ -45,8 +63,9 @@ const (
 
 // List is an immutable, ordered list of rules. It is safe for concurrent use, and a nil List has no rules.
 type List struct {
-	rules  []Rule
-	topics *List // the rules in topics.rules
+	rules   []Rule
+	topics  *List  // the rules in topics.rules
+	brokers []Rule // the rules in brokers.rules
 
 	mu        sync.RWMutex
 	byGroup   map[string]*Settings
@@ -62,12 +81,38 @@ func New(rules []Rule) *List {
 	return &List{rules: rules}
 }
 
-// NewWithTopics is like New, and adds the rules for topics.
-func NewWithTopics(groups, topics []Rule) *List {
-	if len(topics) == 0 {
+// NewForAll is like New, and adds the rules for topics and brokers.
+func NewForAll(groups, topics, brokers []Rule) *List {
+	if len(topics)+len(brokers) == 0 {
 		return New(groups)
 	}
-	return &List{rules: groups, topics: New(topics)}
+	return &List{rules: groups, topics: New(topics), brokers: brokers}
+}
+
+// IgnoresBroker reports whether the first rule that matches all of a broker's ID, and sets Ignore, ignores that broker.
+func (l *List) IgnoresBroker(id kafka.NodeID) bool {
+	if l == nil {
+		return false
+	}
+	text := strconv.Itoa(int(id))
+	for _, r := range l.brokers {
+		if r.Ignore != nil && r.Match.FindString(text) == text {
+			return *r.Ignore
+		}
+	}
+	return false
+}
+
+// Ignoring yields the rules that ignore something, each with the kind of its subjects: "broker", "topic" or "group".
+func (l *List) Ignoring() iter.Seq2[string, Rule] {
+	return func(yield func(string, Rule) bool) {
+		visit := func(kind string, rules []Rule) bool {
+			return !slices.ContainsFunc(rules, func(r Rule) bool { return r.Ignore != nil && *r.Ignore && !yield(kind, r) })
+		}
+		if l != nil && visit("broker", l.brokers) && (l.topics == nil || visit("topic", l.topics.rules)) {
+			visit("group", l.rules)
+		}
+	}
 }
 
 // ForTopic is like For, for a topic.
@@ -122,7 +167,6 @@ func (l *List) resolve(group string) *Settings {
 func combine(rules []*Rule) *Settings {
 	s, labels := new(Settings), map[string]string{}
 	for _, r := range slices.Backward(rules) {
-
 		maps.Copy(labels, r.Labels)
 		if r.MaxLag != nil {
 			s.MaxLag = *r.MaxLag

@@ -75,6 +75,8 @@ groups:
 topics:
   traffic: true
   rules: []
+brokers:
+  rules: []
 offsets:
   source: kafka
   dirs: []

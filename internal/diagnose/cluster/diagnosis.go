@@ -94,7 +94,7 @@ func (all *Diagnoses) Broker(id subject.ID) (r engine.Report, exists bool) {
 // HasLostQuorumOrBrokers reports whether the controller quorum is lost, or all brokers are down. The health must be known.
 func (all *Diagnoses) HasLostQuorumOrBrokers() bool {
 	s := all.whole.sight()
-	return s.isQuorumLost || s.isAllDown
+	return s.isQuorumLost || s.isAllDown || s.beyondReach != nil
 }
 
 // EarliestLoss returns the earliest time at which brokers that are down can have made one of some partitions unavailable, or 0 if

@@ -54,11 +54,14 @@ type sight struct {
 	failing, still []kafka.NodeID
 	// isAllDown is set if no broker responds, and isQuorumLost if those that do have lost the controllers.
 	isAllDown, isQuorumLost bool
+	// beyondReach lists all running brokers but one, if only that one responds and it has lost the controllers. Either the other hosts
+	// have failed, or that broker and the observer are cut off together.
+	beyondReach []kafka.NodeID
 	// areRunning is set if none responds, although the controllers still hear from them, or Kafka responds at another address.
 	areRunning bool
 	// respondsAt is that address, or "".
 	respondsAt string
-	// since is the time from which either is known.
+	// since is the time from which the outage is known.
 	since int64
 	// goneVoters lists the voters whose listeners are known to have failed.
 	goneVoters []kafka.NodeID
@@ -123,8 +126,25 @@ func (d *diagnosis) sight() *sight {
 		s.areRunning = s.respondsAt != ""
 	case isWidespread && c.isQuorumSilent():
 		s.isQuorumLost, s.since = true, firstStill
+	case responding == 1 && len(s.still) == 1 && c.isQuorumSilent():
+		s.beyondReach, s.since = d.othersIfAllFail(s.still[0]), firstStill
 	}
 	return s
+}
+
+// othersIfAllFail returns the running brokers besides one, or nil if any of them is not known to fail. A sidecar may never have
+// connected to them while their own sidecars checked them, so an address that has not worked before counts too.
+func (d *diagnosis) othersIfAllFail(survivor kafka.NodeID) (others []kafka.NodeID) {
+	for b := range d.Image.Cluster().Brokers() {
+		if b.ID == survivor || d.cluster.isDown(b.ID) {
+			continue
+		}
+		if contact := d.cluster.contactWith(b.ID); contact == nil || !contact.State.IsFailure() {
+			return nil
+		}
+		others = append(others, b.ID)
+	}
+	return others
 }
 
 // findFailedVoters sets the sight's lists of voters.

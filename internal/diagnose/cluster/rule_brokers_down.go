@@ -22,7 +22,7 @@ const severalDown engine.Problem = "brokersDown"
 
 var _ = defineForCluster(rule{
 	Kind: "brokersDown", Place: rootcause.InCluster, Rank: 40, Problem: severalDown,
-	Needs: engine.Health, Was: "had several brokers down{for}",
+	Needs: engine.Health, Was: "had several brokers down{for}", Supersedes: []engine.Kind{brokersUnstable},
 	Check: (*diagnosis).checkBrokersDown,
 	Manual: engine.Manual{
 		Meaning: "Several brokers are down, and partitions are unavailable. They share one notification, which is " +

@@ -17,8 +17,9 @@ var certificateExpiring = defineForBroker(rule{
 	Was:   "had an expiring certificate{for}",
 	Check: (*diagnosis).checkCertificateExpiring,
 	Manual: engine.Manual{
-		Meaning: "The TLS certificate of a broker's listener has expired, or soon will. This is critical if " +
-			"kraftside's own connections already fail because of it.",
+		Meaning: "The TLS certificate of a broker's listener has expired, or soon will. This is critical from 24 hours " +
+			"before the expiry. A certificate that is valid for 10 days or less is critical 2 min after it has expired, or as soon as " +
+			"kraftside's own connections fail because of it.",
 		Evidence: "The certificate expires in less than a week. A short-lived certificate is reported only in the " +
 			"last tenth of its lifetime.",
 		Confirm: "`openssl s_client -connect HOST:PORT` shows the certificate.",
@@ -47,6 +48,9 @@ func (d *diagnosis) checkCertificateExpiring() {
 		Summary: certificate + " expires in " + engine.Roughly(measure.Exact(max(0, l.Certificate.NotAfter-d.Now))),
 		Impact:  "Clients then fail when they reconnect.", Remedy: engine.RenewCertificate,
 	}
+	if d.Now > criticalFrom(l.Certificate) {
+		f.Severity = engine.Critical
+	}
 	if d.Now > l.Certificate.NotAfter {
 		f.Since = l.Certificate.NotAfter
 		text.Summary = certificate + " expired " + engine.Ago(l.Certificate.NotAfter)
@@ -61,4 +65,13 @@ func (d *diagnosis) checkCertificateExpiring() {
 		text.Evidence = engine.JoinSentences(text.Evidence, "A renewal is also overdue on "+engine.SomeNodes("broker", others)+".")
 	}
 	d.Add(f, text)
+}
+
+// criticalFrom returns when an expiry deserves a page. A day leaves time for a manual renewal. A certificate whose renewal is not even
+// overdue by then is rotated automatically, possibly at the last moment, so it gets the time of any routine event.
+func criticalFrom(v readings.Validity) int64 {
+	if dayBefore := v.NotAfter - 24*hour; v.WarnsFrom() < dayBefore {
+		return dayBefore
+	}
+	return v.NotAfter + engine.RoutineOutage
 }

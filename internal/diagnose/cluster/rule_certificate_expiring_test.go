@@ -26,7 +26,8 @@ func TestCertificateExpiring(t *testing.T) {
 		"a month is left of a year":    {show(365*day, 30*day, false, 1), nil},
 		"8 hours are left of a day":    {show(day, 8*time.Hour, false, 1), nil},
 		"an hour is left of a day":     {show(day, time.Hour, false, 1), []string{"warning certificateExpiring: broker 1"}},
-		"it has expired":               {show(365*day, -time.Hour, false, 2), []string{"warning certificateExpiring: broker 2"}},
+		"it has expired":               {show(day, -time.Hour, false, 2), []string{"critical certificateExpiring: broker 2"}},
+		"20 hours are left of a year":  {show(365*day, 20*time.Hour, false, 2), []string{"critical certificateExpiring: broker 2"}},
 		"kraftside cannot connect too": {show(365*day, -time.Hour, true, 2), []string{"critical certificateExpiring: broker 2"}},
 		"three days are left on two brokers": {show(365*day, 3*day, false, 1, 3), []string{
 			"warning certificateExpiring: broker 1", "warning certificateExpiring: broker 3 (effect of certificateExpiring)",

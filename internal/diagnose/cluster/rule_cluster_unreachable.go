@@ -14,30 +14,32 @@ import (
 	"slices"
 )
 
-// ClusterUnreachable is the kind of the outage of all brokers, when that also hides the metadata.
+// ClusterUnreachable is the kind of the outage of all brokers or all but one, when that also hides the metadata.
 var ClusterUnreachable = defineForCluster(rule{
 	Kind: "clusterUnreachable", Place: rootcause.InCluster, Rank: 10, Problem: severalDown,
 	Needs: engine.Health | engine.Metadata | engine.Probes, Was: "was unreachable{for}",
 	Check: (*diagnosis).checkClusterUnreachable,
 	Manual: engine.Manual{
-		Meaning:     "All brokers are down or unreachable.",
-		Evidence:    "Every broker refuses or drops kraftside's connections.",
+		Meaning: "All brokers are down or unreachable, or all but one, as after a power failure on most hosts.",
+		Evidence: "Every broker refuses or drops kraftside's connections. If one still responds, it has lost the controllers, and no " +
+			"other sidecar is known to see them.",
 		Confirm:     "`kafka-broker-api-versions.sh` fails.",
 		Fix:         "Find out why the brokers stopped, and start them.",
-		FalseAlarms: "A standalone instance sees the same if its own network drops all packets.",
+		FalseAlarms: "An instance sees the same if its own host is cut off from all others, but can still reach a receiver.",
 	},
 })
 
 func (d *diagnosis) checkClusterUnreachable() {
 	s := d.sight()
+	if s.beyondReach != nil {
+		d.reportLastBroker(s)
+	}
 	if !s.isAllDown {
 		return
 	}
 	f := engine.Finding{Severity: engine.Critical, Since: d.firstOccurrence(d.firstCriticalFailure(s)), SinceIsBound: true, Brokers: s.failing}
 	f.Clause, f.Pending = "no broker responds", d.pendingWithoutBrokers(s.failing)
-	f.Reach.Victim = func(*pipeline.Group) bool { return true }
-	f.Reach.Finding = isOfKind(
-		"brokersDown", "brokerDown", brokerFlapping, brokerUnresponsive, offlinePartitions, underMinISRPartitions, underReplicated)
+	f.Reach = reachOfUnreachableCluster()
 	lasted := engine.Roughly(measure.AtLeast(max(0, d.Now-f.Since)))
 	text := wording.Diagnosis{
 		Summary: "Kafka is down: no broker has responded for " + lasted, Impact: "Clients can neither read nor write.",
@@ -82,6 +84,30 @@ func (d *diagnosis) checkClusterUnreachable() {
 		d.addCauseOfOutages(&text, s.failing)
 	}
 	d.Add(f, text)
+}
+
+func reachOfUnreachableCluster() engine.Reach {
+	return engine.Reach{
+		Victim: func(*pipeline.Group) bool { return true },
+		Finding: isOfKind("brokersDown", brokersUnstable, "brokerDown", brokerFlapping, brokerUnresponsive,
+			offlinePartitions, underMinISRPartitions, underReplicated),
+	}
+}
+
+// reportLastBroker reports that only one broker responds. Its host cannot tell a failure of the others from its own isolation, so the
+// finding names both, and waits for all of notify.for. Staying silent would miss the worse of the two.
+func (d *diagnosis) reportLastBroker(s *sight) {
+	last := subject.OfBroker(s.still[0])
+	f := engine.Finding{
+		Severity: engine.Critical, Confidence: rebalance.Likely, Since: d.firstOccurrence(s.since), SinceIsBound: true,
+		Brokers: s.beyondReach, Clause: "only " + last.String() + " responds", Reach: reachOfUnreachableCluster(),
+	}
+	d.Add(f, wording.Diagnosis{
+		Summary:  "Most of Kafka is unreachable: only " + last.String() + " has responded for " + engine.Roughly(measure.AtLeast(max(0, d.Now-s.since))),
+		Impact:   "Unless only its host is cut off, most partitions are unavailable.",
+		Evidence: "It has lost the controllers too.",
+		Remedy:   "Check the other hosts' power and network. Restore the controllers first. Do not restart " + last.String() + ".",
+	})
 }
 
 // probableImpact allows for a fault that affects only kraftside's connections.

@@ -24,8 +24,8 @@ var _ = defineForCluster(rule{
 		Evidence: "No broker receives new metadata records, and DescribeQuorum requests time out.",
 		Confirm:  "`kafka-metadata-quorum.sh describe --status` fails.",
 		Fix:      "Bring a majority of the controllers back. Do not restart a broker until then.",
-		Limits: "A sidecar that can reach nothing but its own broker does not report this, because its own network " +
-			"has probably failed.",
+		Limits: "A sidecar that can reach nothing but its own broker reports [`clusterUnreachable`](#clusterunreachable) instead, " +
+			"because its own network may have failed.",
 	},
 })
 

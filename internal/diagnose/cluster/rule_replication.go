@@ -8,8 +8,10 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/rebalance"
 )
 
 // These rules report the partitions of the whole cluster. They lead only if no finding about a broker accounts for them.
@@ -32,6 +34,8 @@ var underMinISRPartitions = defineForCluster(rule{
 	Manual: engine.Manual{
 		Meaning: "Partitions have fewer in-sync replicas than `min.insync.replicas`, so they reject writes with " +
 			"`acks=all`.",
+		Evidence: "The ISR is smaller than the setting. If kraftside cannot read the setting, the evidence is that only one of " +
+			"three or more replicas is in sync.",
 		Confirm: "`kafka-topics.sh --describe --under-min-isr-partitions` lists them.",
 		Fix:     "Check the brokers that are missing from the ISR.",
 	},
@@ -66,6 +70,9 @@ func (d *diagnosis) checkOfflinePartitions() {
 
 func (d *diagnosis) checkUnderMinISRPartitions() {
 	all := d.cluster.allPartitions()
+	if all.UnderMinISR.Count == 0 {
+		d.checkLastReplicas()
+	}
 	if all.UnderMinISR.Count == all.Leaderless.Count {
 		return
 	}
@@ -80,6 +87,39 @@ func (d *diagnosis) checkUnderMinISRPartitions() {
 		text.Remedy = engine.JoinSentences("Cancel the reassignment, or raise its throttle if it has one.", warnOfRestart(awaited))
 	}
 	d.Add(f, text)
+}
+
+// checkLastReplicas reports a likely outage if the brokers do not reveal min.insync.replicas. Kafka's default of 1 would hide it, and
+// most clusters with three replicas require two. No rolling restart leaves such a partition with only its leader.
+func (d *diagnosis) checkLastReplicas() {
+	if d.View.Untold == nil || !d.cluster.AssumedMinISR || d.cluster.UnderReplicated.Count == 0 {
+		return
+	}
+	isLast := func(topic string, p *image.Partition) bool {
+		if len(p.Isr) != 1 || len(p.Replicas)-len(p.AddingReplicas) < 3 {
+			return false
+		}
+		_, isKnown := d.Availability.MinISR.Needed(topic, p)
+		return !isKnown
+	}
+	count := 0
+	for topic := range d.Topics.All() {
+		for _, p := range topic.Partitions() {
+			if isLast(topic.Name(), p) {
+				count++
+			}
+		}
+	}
+	if count == 0 {
+		return
+	}
+	f := engine.Finding{Severity: engine.Critical, Confidence: rebalance.Likely, NumPartitions: count,
+		Clause: "only one replica is in sync in " + humanize.Count(count, "partition"),
+		Reach:  engine.Reach{Partition: isLast, Finding: isOfKind("underReplicated")}}
+	d.Add(f, wording.Diagnosis{
+		Summary: engine.Capitalized(f.Clause), Impact: "Writes with acks=all probably fail there.",
+		Evidence: "kraftside cannot read min.insync.replicas, which is usually 2.", Remedy: d.adviseOnMissingReplicas(),
+	})
 }
 
 func (d *diagnosis) checkUnderReplicated() {

@@ -1,7 +1,11 @@
 package cluster_test
 
 import (
+	"errors"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/test/harness/clustertest"
+	"github.com/stretchr/testify/assert"
+	"strings"
 	"testing"
 )
 
@@ -28,4 +32,14 @@ func TestUnderReplicated(t *testing.T) {
 	clustertest.CheckRule(t, "underReplicated", clustertest.Cases{
 		"one follower lags": {func(c *clustertest.Cluster) { c.DropFromISR(1, "orders") }, []string{"warning underReplicated: the cluster"}},
 	})
+}
+
+func TestLastReplicaIsAnOutageIfTheMinimumIsUnknown(t *testing.T) {
+	c := clustertest.New(t)
+	c.Metadata(`ConfigRecord {"resourceType":2,"resourceName":"orders","name":"min.insync.replicas","value":null}`)
+	c.BrokerUntold(errors.New("kraftside needs DESCRIBE_CONFIGS"))
+	c.SetISR("orders", 2, 3)
+	assert.NotContains(t, strings.Join(c.Outlines(subject.OfCluster()), ","), "critical")
+	c.SetISR("orders", 2)
+	assert.Contains(t, c.Outlines(subject.OfCluster()), "critical underMinIsrPartitions: the cluster")
 }

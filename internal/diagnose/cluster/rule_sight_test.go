@@ -25,6 +25,13 @@ func TestClusterUnreachable(t *testing.T) {
 			c.Contact(state, revise, 1, 2, 3)
 		}
 	}
+	survives := func(revise func(*readings.Contact)) func(*clustertest.Cluster) {
+		return func(c *clustertest.Cluster) {
+			c.GoBlind()
+			c.Contact(readings.Responds, clustertest.WithoutControllers, 1)
+			c.Contact(readings.Unreachable, revise, 2, 3)
+		}
+	}
 	clustertest.CheckRule(t, "clusterUnreachable", clustertest.Cases{
 		"all refuse":                           {blindWith(readings.Refuses, nil), outage},
 		"all refuse since kraftside restarted": {blindWith(readings.Refuses, clustertest.NeverWorked), outage},
@@ -45,6 +52,17 @@ func TestClusterUnreachable(t *testing.T) {
 			c.GoBlind()
 			c.Contact(readings.Responds, clustertest.Advancing, 1)
 			c.Contact(readings.Unreachable, nil, 2, 3)
+		}, nil},
+		"the other hosts have lost power":                {survives(nil), outage[:1]},
+		"the sidecar had never connected to those hosts": {survives(clustertest.NeverWorked), outage[:1]},
+		"a peer is watching the cluster": {func(c *clustertest.Cluster) {
+			survives(nil)(c)
+			c.Readings.Update(3, func(n *readings.Node) { n.SeesQuorum = true })
+		}, nil},
+		"another host is yet to be checked": {func(c *clustertest.Cluster) {
+			c.GoBlind()
+			c.Contact(readings.Responds, clustertest.WithoutControllers, 1)
+			c.Contact(readings.Unreachable, nil, 2)
 		}, nil},
 		"only the local broker is known to fail": {func(c *clustertest.Cluster) {
 			c.GoBlind()
@@ -96,7 +114,7 @@ func TestQuorumLost(t *testing.T) {
 			c.GoBlind()
 			c.Contact(readings.Responds, clustertest.WithoutControllers, 1)
 			c.Contact(readings.Unreachable, nil, 2, 3)
-		}, nil},
+		}, []string{"critical clusterUnreachable: the cluster"}},
 		"two brokers are cut off, and the third has a controller": {func(c *clustertest.Cluster) {
 			c.GoBlind()
 			c.Contact(readings.Responds, clustertest.WithoutControllers, 1, 2)

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/manualurl"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // Kind identifies a rule, and the findings that it reports. Released kinds are API.
@@ -41,6 +42,24 @@ func (k Kind) Problem() string {
 		return string(r.Problem)
 	}
 	return string(k)
+}
+
+// Onset returns the cohort that consists of one group with a finding of this kind. It is empty unless the finding is a dated problem
+// with the group's progress or stability. Lost messages are not restored when an outage ends, so they are never part of it.
+func (k Kind) Onset(severity Severity, since int64, isBound bool) api.Cohort {
+	r := k.Rule()
+	canShare := r.about == subject.Group && (r.Problem == ProgressProblem || r.Problem == StabilityProblem)
+	if !canShare || severity == Info || since == 0 {
+		return api.Cohort{}
+	}
+	c := api.Cohort{From: api.Time(since), Until: api.Time(since), IsBound: isBound, Groups: 1}
+	if severity == Critical {
+		c.Critical = 1
+	}
+	if slices.Contains(Stopping, r.Symptom) && !r.NamesCause {
+		c.Stalled = 1
+	}
+	return c
 }
 
 // ManualURL returns the URL of the kind's section in the manual.

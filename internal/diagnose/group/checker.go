@@ -26,6 +26,8 @@ type Checker struct {
 	current      diagnosis
 	groupLag     lag.Group
 	roster       *roster // nil until it is first needed
+	surveyed     map[*pipeline.Group]*surveyed
+	hasSurveyed  bool
 	profile      baseline.Profile
 	surroundings *surroundings
 	isSweep      bool // UpdateIncidents was called
@@ -65,22 +67,36 @@ func (c *Checker) Reuse() {
 	c.reuses, c.surroundings.neighbors = true, sync.OnceValue(c.sharedNeighbors)
 }
 
+// depth says how much of a diagnosis a caller needs. The kinds and severities of the findings are the same at every depth.
+type depth struct {
+	// isBrief allows the text of findings and the unchecked conditions to be omitted.
+	isBrief bool
+	// skipsInquiry omits the search for a cause. skipsLinks also omits the links to the problems of other subjects.
+	skipsInquiry, skipsLinks bool
+}
+
+var (
+	onlyKinds   = depth{isBrief: true, skipsInquiry: true, skipsLinks: true}
+	linkedKinds = depth{isBrief: true, skipsInquiry: true}
+	abridged    = depth{skipsInquiry: true}
+)
+
 // Check diagnoses group g. The next check of a group overwrites the report's slices.
-func (c *Checker) Check(g *pipeline.Group) engine.Report { return c.check(g, false) }
+func (c *Checker) Check(g *pipeline.Group) engine.Report { return c.check(g, depth{}) }
 
 // checkBriefly is like Check, but omits causes, and may omit the text of findings and the unchecked conditions.
-func (c *Checker) checkBriefly(g *pipeline.Group) engine.Report { return c.check(g, true) }
+func (c *Checker) checkBriefly(g *pipeline.Group) engine.Report { return c.check(g, onlyKinds) }
 
-func (c *Checker) check(g *pipeline.Group, brief bool) engine.Report {
+func (c *Checker) check(g *pipeline.Group, needs depth) engine.Report {
 	d := &c.current
 	*d = diagnosis{
-		Shared: *c.shared, Subject: subject.OfGroup(g.ID), Brief: brief, UncheckedBy: d.UncheckedBy[:0],
+		Shared: *c.shared, Subject: subject.OfGroup(g.ID), Brief: needs.isBrief, UncheckedBy: d.UncheckedBy[:0],
 		Findings: d.Findings[:0], Unchecked: d.Unchecked[:0],
-		Group: g, others: c.others, surroundings: c.surroundings,
+		Group: g, others: c.others, surroundings: c.surroundings, skipsInquiry: needs.skipsInquiry,
 		outdated: !c.shared.Freshness.IsCurrent(g.Partition), rebalances: c.shared.View.Rebalances(g.ID),
 		offsets: d.offsets[:0], pending: d.pending[:0], baseline: &c.profile, settings: c.shared.GroupRules.For(g.ID),
 	}
-	d.SkipsCauses = d.SkipsCauses || brief
+	d.SkipsCauses = d.SkipsCauses || needs.skipsLinks
 	// A run that seems to begin in the future would excuse every stall until then.
 	if c.shared.View.Baselines.Read(g.ID, &c.profile); c.profile.Activity.RunStart > c.shared.Now+minute {
 		c.profile = baseline.Profile{}

@@ -21,6 +21,8 @@ type diagnosis struct {
 	*pipeline.Group
 	// others is nil if the findings about other subjects are not available, as for a past time.
 	others Others
+	// skipsInquiry leaves every cause unknown, unless a problem of another subject explains the finding.
+	skipsInquiry bool
 
 	outdated     bool                   // the metadata or the group's __consumer_offsets partition is not current
 	hiddenTopics []string               // the subscribed topics that the metadata lacks, but that may exist

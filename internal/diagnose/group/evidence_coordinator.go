@@ -191,9 +191,7 @@ func (q *inquiry) stopsWithNeighbors() fact {
 	all := q.surroundings.neighbors().coordinators
 	own := all[q.Coordinator]
 	stoppedTogether := func(c coordinatorProgress) []stop {
-		return slices.DeleteFunc(slices.Clone(c.stops), func(s stop) bool {
-			return !period{From: q.Onset.From - engine.LateCommitLimit, Until: q.Onset.Until + engine.LateCommitLimit}.Has(s.at)
-		})
+		return c.stopsIn(period{From: q.Onset.From - engine.LateCommitLimit, Until: q.Onset.Until + engine.LateCommitLimit})
 	}
 	if unstable := len(q.others(own.unstable)); q.Symptom == rebalancing && unstable >= minCompanions && 2*unstable > own.groups {
 		return infer.Hinted("Most other groups on the same coordinator keep rebalancing too.")
@@ -205,7 +203,7 @@ func (q *inquiry) stopsWithNeighbors() fact {
 		if slices.ContainsFunc(companions, func(s stop) bool { return s.group.ID == q.ID && q.outlastsSession(s) }) {
 			return fact{}
 		}
-		companions = slices.DeleteFunc(companions, q.outlastsSession)
+		companions = slices.DeleteFunc(slices.Clone(companions), q.outlastsSession)
 	}
 	others := len(companions) - 1
 	if others < minCompanions || own.lastProgress > q.Onset.Until+engine.LateCommitLimit {
@@ -218,10 +216,12 @@ func (q *inquiry) stopsWithNeighbors() fact {
 		hasAdvanced := c.lastProgress > max(q.Onset.Until+engine.LateCommitLimit, q.Now-engine.LateCommitLimit)
 		othersWork, othersStop = othersWork || hasAdvanced, othersStop || id != q.Coordinator && len(stoppedTogether(c)) > 0 && !hasAdvanced
 	}
-	hosts := engine.Distinct(companions, func(s stop) string { return s.host })
-	mayBeOneHost := len(hosts) == 1 && !q.surroundings.neighbors().workingHosts[hosts[0]]
+	mayBeOneHost := func() bool {
+		host := companions[0].host
+		return !q.surroundings.neighbors().workingHosts[host] && engine.Every(companions, func(s stop) bool { return s.host == host })
+	}
 	followsCoordinator := !own.isPartial && othersWork && !othersStop
-	if !followsCoordinator || mayBeOneHost || q.Ask(leftWhileCaughtUp).Is == infer.True {
+	if !followsCoordinator || mayBeOneHost() || q.Ask(leftWhileCaughtUp).Is == infer.True {
 		return infer.Hinted(evidence)
 	}
 	return infer.Recorded(fmt.Sprintf("its coordinator, broker %d, is unreachable for clients or has stopped serving groups", q.Coordinator), evidence).

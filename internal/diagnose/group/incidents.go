@@ -27,10 +27,15 @@ func (c *Checker) UpdateIncidents(current, wasCurrent map[int32]bool, visit func
 			}
 		} else {
 			_, s := c.recall(g)
-			if needsText || hasProblem(c.checkBriefly(g)) {
+			_, isAbridged := c.Abridged(g)
+			switch {
+			case isAbridged:
+				c.check(g, abridged)
+			case needsText || hasProblem(c.checkBriefly(g)):
 				c.Check(g)
 			}
 			c.current.observe(&o)
+			o.IsAbridged = isAbridged
 			blamed.add(&c.current)
 			o.IsSteady = c.remember(s)
 			if v.Incidents.Observe(&o); current[g.Partition] && !wasCurrent[g.Partition] && !c.current.settings.Ignore {

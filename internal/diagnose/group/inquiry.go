@@ -44,6 +44,11 @@ type partition struct {
 
 // findCauses finds the place and the cause of each problem.
 func (d *diagnosis) findCauses() {
+	if d.skipsInquiry {
+		d.FindCauses(func(*engine.Finding) {})
+		d.explainByCluster()
+		return
+	}
 	d.FindCauses(func(f *engine.Finding) {
 		q := d.inquire(f)
 		q.conclude()
@@ -79,14 +84,16 @@ func (d *diagnosis) inquire(f *engine.Finding) *inquiry {
 // probeCause returns the leading cause for a finding of the running rule, or "". A cause is evidence of a fault. Unlike
 // findCauses, it runs in every scrape, so it compares other groups only if that is requested.
 func (d *diagnosis) probeCause(f engine.Finding, withNeighbors bool) string {
-	if lead := d.probe(f, withNeighbors); lead != nil {
+	q := d.probe(f, withNeighbors)
+	defer q.Memory.Release()
+	if lead := infer.Leader(q.JudgeAll()); lead != nil {
 		return lead.Name
 	}
 	return ""
 }
 
-// probe is like probeCause, but returns the judgment, or nil.
-func (d *diagnosis) probe(f engine.Finding, withNeighbors bool) *judgment {
+// probe starts an inquiry whose result may change the severity of a finding of the running rule.
+func (d *diagnosis) probe(f engine.Finding, withNeighbors bool) *inquiry {
 	probe, around := *d, *d.surroundings
 	around.brokerLog, around.client, around.pods = nil, nil, nil // a line can be forged, so it must not raise a severity
 	around.distrustsLogs = true
@@ -94,7 +101,7 @@ func (d *diagnosis) probe(f engine.Finding, withNeighbors bool) *judgment {
 		around.neighbors = newNeighbors
 	}
 	f.Kind, f.Rule = d.Rule.Kind, d.Rule
-	return infer.Leader(probe.inquire(&f).JudgeAll())
+	return probe.inquire(&f)
 }
 
 // locate sets q.affected and q.healthy.

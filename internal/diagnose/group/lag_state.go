@@ -85,6 +85,9 @@ func mayBeRevised(l *lag.Group) bool {
 
 // revise replaces l with the lag that the rules saw, if they revised it.
 func (c *Checker) revise(g *pipeline.Group, l *lag.Group) {
+	if s := c.surveyed[g]; s != nil && !s.isRevised {
+		return
+	}
 	// A list usually asks for a group's lag right after its findings.
 	isDiagnosed := c.current.Group == g && c.current.lag != nil && c.current.lag.At == l.At
 	if !isDiagnosed {

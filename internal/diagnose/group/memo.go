@@ -186,6 +186,9 @@ func (d *diagnosis) holdsUntil() int64 {
 
 // HasProblem reports whether Check would return a warning or a critical finding, at the cost of Kinds.
 func (c *Checker) HasProblem(g *pipeline.Group) bool {
+	if s := c.surveyed[g]; s != nil {
+		return s.Severity != ""
+	}
 	for _, worst := range c.Kinds(g) {
 		return worst != engine.Info
 	}

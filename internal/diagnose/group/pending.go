@@ -38,7 +38,14 @@ func (d *diagnosis) escalateIfBlocked(f *engine.Finding, s *stall) {
 	if d.ChangesBetween(s.since-engine.MetadataMaxAge, d.Now, delta.AclCreated, delta.AclDeleted, delta.CredentialChanged) == nil {
 		return
 	}
-	if cause := d.probe(*f, false); cause != nil && cause.Blocks && !cause.IsAfterRepair {
+	if d.isBlocked(*f) {
 		f.Severity, f.Pending = engine.Critical, stallPending
 	}
+}
+
+// isBlocked reports whether the evidence supports a cause that stops the group until someone undoes it.
+func (d *diagnosis) isBlocked(f engine.Finding) bool {
+	q := d.probe(f, false)
+	defer q.Memory.Release()
+	return q.IsBlocked()
 }

@@ -81,7 +81,7 @@ func (d *diagnosis) reportedFailure(name string) (f engine.Finding, text finding
 	if first.State != connect.Failed {
 		return f, text
 	}
-	f = engine.Finding{Severity: engine.Warning, Since: first.Since, Persists: true, Exception: humanize.Escape(first.Exception),
+	f = engine.Finding{Severity: engine.Warning, Since: first.Since, Persists: true, Exception: first.Exception,
 		SharedID: "connectTaskFailed/" + name} // the worker group may report it too, on another sidecar
 	return f, findingText{
 		Summary:  "Kafka Connect reports " + subject + " as FAILED",

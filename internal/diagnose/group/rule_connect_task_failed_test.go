@@ -48,12 +48,12 @@ func TestConnectTaskFailed(t *testing.T) {
 	})
 }
 
-func TestExceptionStaysOutOfIncidents(t *testing.T) {
+func TestFindingHasOnlyTheClassOfTheException(t *testing.T) {
 	d := changeLog{}.play(t)
 	failAllTasks(d)
 	d.report("task-c-0", connect.Failed, minute)
 	d.run()
-	require.Equal(t, `SQLException: no customer hunter2\u001B`, d.Findings[0].Exception)
+	require.Equal(t, "SQLException", d.Findings[0].Exception)
 	require.NotContains(t, fmt.Sprintf("%+v", d.observation()), "hunter2")
 }
 

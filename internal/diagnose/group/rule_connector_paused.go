@@ -22,7 +22,7 @@ var _ = define(rule{
 			"misses its time lag objective.",
 		Confirm: "`GET /connectors/NAME/status` shows the state.",
 		Fix:     "Call `PUT /connectors/NAME/resume`. With Strimzi, set `spec.state` in the KafkaConnector instead.",
-		Limits: "Without the status topic, a paused connector is reported as stalled, because it looks the same as a " +
+		Limits: "If kraftside may not read the status topic, or does not find it, a paused connector is reported as stalled, because it looks the same as a " +
 			"connector that keeps retrying a write.",
 	},
 })

@@ -6,10 +6,12 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -33,13 +35,20 @@ type neighbors struct {
 type coordinatorProgress struct {
 	// lastProgress is when any of its groups last committed a new offset.
 	lastProgress int64
-	// stops describes each group that is stalled in all partitions that have waiting messages.
+	// stops describes each group that is stalled in all partitions that have waiting messages, earliest first.
 	stops []stop
 	// groups counts its active groups, and unstable lists those that keep rebalancing.
 	groups   int
 	unstable []string
 	// isPartial is set while some of its groups have not been read. The busiest ones take the longest.
 	isPartial bool
+}
+
+// stopsIn returns the stops in a period. The result is shared, and must not be modified.
+func (c coordinatorProgress) stopsIn(p period) []stop {
+	from := sort.Search(len(c.stops), func(i int) bool { return c.stops[i].at >= p.From })
+	until := sort.Search(len(c.stops), func(i int) bool { return c.stops[i].at > p.Until })
+	return c.stops[from:max(from, until)]
 }
 
 // stop describes a group that no longer advances.
@@ -130,6 +139,9 @@ func findNeighbors(v *pipeline.View, tracker *lag.Tracker) *neighbors {
 				n.hosts[host] = append(n.hosts[host], g.ID)
 			}
 		}
+	}
+	for _, c := range n.coordinators {
+		sorting.Func(c.stops, func(a, b stop) int { return cmp.Compare(a.at, b.at) })
 	}
 	for _, p := range v.FollowedPartitions() {
 		c := n.coordinators[p.Coordinator]

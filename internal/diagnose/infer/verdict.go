@@ -71,6 +71,18 @@ func (q *Inquiry) JudgeAll() []Judgment {
 	return all
 }
 
+// IsBlocked reports whether a cause that Blocks is supported, and has not been undone. It asks only the questions about those causes.
+func (q *Inquiry) IsBlocked() bool {
+	for i := range q.Catalog {
+		if h := &q.Catalog[i]; h.Blocks && q.isCandidate(h) {
+			if j := q.JudgeHypothesis(h); j.Verdict == rootcause.Supported && !j.IsAfterRepair {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // recallIncident marks the cause that the finding has had in its incident, so that the cause stays in the answer when its evidence is no
 // longer observable.
 func (q *Inquiry) recallIncident(all []Judgment) {

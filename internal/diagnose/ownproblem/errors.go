@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"io/fs"
 	"net"
 	"strings"
 )
@@ -27,4 +28,11 @@ func isOwnCredential(err error) bool {
 func isTLSMismatch(err error) bool {
 	return errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(x509.HostnameError)) ||
 		errors.As(err, new(tls.RecordHeaderError))
+}
+
+// isObstructed reports whether err means that kraftside's address, route, TLS settings or file permissions do not let it reach the log.
+// A slow server cannot cause that.
+func isObstructed(err error) bool {
+	failure, isNet := errors.AsType[*net.OpError](err)
+	return isNet && failure.Op == "dial" && !failure.Timeout() || isTLSMismatch(err) || errors.Is(err, fs.ErrPermission)
 }

@@ -18,18 +18,19 @@ import (
 // recoveryTime is how long after an outage of the cluster kraftside may still be reconnecting.
 const recoveryTime = 2 * time.Minute
 
-// HidesMetadata reports whether metadata that is not current is known to be kraftside's own problem.
+// HidesMetadata reports whether metadata that is not current is known to be kraftside's own problem. Silence or a timeout is no
+// evidence of that, even while the brokers receive metadata, because an overloaded controller serves some requests and not others.
 func HidesMetadata(v *pipeline.View, now time.Time) bool {
 	p := v.Metadata.Problem
 	if p == nil {
-		return v.MetadataKnown() && controllersRespond(v, now) && !HadOutage(v, now)
+		return false
 	}
 	switch p.Kind {
 	case metadatalog.NotAuthorized, metadatalog.WrongCluster, metadatalog.NotController:
 		return true
 	}
 	isMisconfigured := isOwnCredential(p.Err) || !v.MetadataKnown() && isTLSMismatch(p.Err)
-	return isMisconfigured || controllersRespond(v, now) && !HadOutage(v, now)
+	return isMisconfigured || isObstructed(p.Err) && controllersRespond(v, p.Since, now) && !HadOutage(v, now)
 }
 
 // HidesGroups reports whether a credential, a permission or a setting keeps kraftside from reading every group.
@@ -60,12 +61,15 @@ func HadOutage(v *pipeline.View, now time.Time) bool {
 	})
 }
 
-// controllersRespond reports whether any observer has reached the controllers through a broker. For a sidecar, only the local broker
-// counts, because that broker's outage stops the metadata log that the sidecar reads from its disk.
-func controllersRespond(v *pipeline.View, now time.Time) bool {
+// checkInterval is the longest time between two checks of a broker while the metadata is not current.
+const checkInterval = 15 * time.Second
+
+// controllersRespond reports whether any observer has seen a broker receive metadata after the given time. For a sidecar, only the local
+// broker counts, because that broker's outage stops the metadata log that the sidecar reads from its disk.
+func controllersRespond(v *pipeline.View, since, now time.Time) bool {
 	hasReached := func(n readings.Node) bool {
 		c := n.Contact
-		return c != nil && c.State == readings.Responds && (c.Advances || c.Quorum == readings.Responds)
+		return c != nil && c.State == readings.Responds && c.Advances && c.At > since.Add(checkInterval).UnixMilli()
 	}
 	for id, observers := range v.Readings.Snapshot(now.UnixMilli()) {
 		if (v.NodeID == kafka.NoNode || id == v.NodeID) && slices.ContainsFunc(observers, hasReached) {

@@ -90,7 +90,7 @@ func logsRefusal(r readings.RefusedWrite) func(*clustertest.Cluster) {
 
 func withTopicRule(r grouprules.Rule) func(*clustertest.Cluster) {
 	r.Match = regexp.MustCompile("^pay")
-	return func(c *clustertest.Cluster) { c.GroupRules = grouprules.NewWithTopics(nil, []grouprules.Rule{r}) }
+	return func(c *clustertest.Cluster) { c.GroupRules = grouprules.NewForAll(nil, []grouprules.Rule{r}, nil) }
 }
 
 func TestTopicSilent(t *testing.T) {
@@ -430,7 +430,7 @@ func TestRecreatedTopicPagesWheneverItWasDeleted(t *testing.T) {
 
 func TestObjectiveAppliesToAllButKafkasOwnTopics(t *testing.T) {
 	c := clustertest.New(t)
-	c.GroupRules = grouprules.NewWithTopics(nil, []grouprules.Rule{{Match: regexp.MustCompile("^__[dt]"), MaxSilence: new(time.Minute)}})
+	c.GroupRules = grouprules.NewForAll(nil, []grouprules.Rule{{Match: regexp.MustCompile("^__[dt]"), MaxSilence: new(time.Minute)}}, nil)
 	names := []string{"__transaction_state", "__debezium-heartbeat.shop", "__CruiseControlMetrics"}
 	for _, name := range names {
 		c.Produce(name, 20)

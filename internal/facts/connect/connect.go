@@ -3,6 +3,7 @@
 package connect
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -25,8 +26,8 @@ const (
 // Status is the state of a connector or a task. The zero value means that it has none.
 type Status struct {
 	State, Worker string
-	// Exception is the first line of the stack trace, with credentials masked. It may still quote a message or an
-	// unrecognized credential, so it must not be stored, logged or sent to a third party.
+	// Exception names the classes of the exception and of its root cause. Their messages are not kept, because they may quote a record
+	// or a credential.
 	Exception string
 	// Since is when the state was entered. Previous is the state before that, if it is known.
 	Since    int64
@@ -86,6 +87,13 @@ func (s *Statuses) Reset(name string) {
 	s.topic(name)
 }
 
+// Remove forgets a topic that is no longer read.
+func (s *Statuses) Remove(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.topics, name)
+}
+
 // CaughtUp records that a topic had been read to its end at the given time.
 func (s *Statuses) CaughtUp(name string, at int64) {
 	s.mu.Lock()
@@ -132,15 +140,21 @@ func parseValue(value []byte, at int64) (Status, bool) {
 	return Status{State: clip(v.State), Worker: clip(v.Worker), Exception: exceptionOf(v.Trace), Since: at, generation: v.Generation}, true
 }
 
-// exceptionOf returns Status.Exception for a stack trace. It masks before it clips, because what identifies a credential may follow it,
-// as the @ in a URL does.
+// exceptionOf returns Status.Exception for a stack trace. Kafka Connect wraps most failures, so the root cause says more than the first line.
 func exceptionOf(trace string) string {
-	const maxMasked = 4 * maxText // masking takes about 1 µs per byte
-	if trace == "" {
-		return ""
+	classOf := func(text string) string {
+		line, _, _ := strings.Cut(text[:min(len(text), maxText)], "\n")
+		return strings.Clone(secrets.ExceptionClass(strings.TrimSpace(line)))
 	}
-	line, _, _ := strings.Cut(trace[:min(len(trace), maxMasked)], "\n")
-	return clip(secrets.Mask(strings.TrimSpace(line)))
+	const causedBy = "\nCaused by: "
+	outer, root := classOf(trace), ""
+	if at := strings.LastIndex(trace, causedBy); at >= 0 {
+		root = classOf(trace[at+len(causedBy):])
+	}
+	if outer == "" || root == "" || root == outer {
+		return cmp.Or(outer, root)
+	}
+	return outer + ", caused by " + root
 }
 
 func clip(s string) string {

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/test/harness/leaks"
 )
 
 func status(state, trace string) []byte {
@@ -27,10 +28,8 @@ func TestStatuses(t *testing.T) {
 	require.Equal(t, Status{State: Running, Worker: "w:8083", Since: 2, Previous: Paused, generation: 3}, c.Status)
 
 	failed := apply("status-task-a-1-7", status(Failed, "ConnectException: no\r\n\tat Secret.java"), 4)
-	require.Equal(t, "ConnectException: no", failed.Tasks[7].Exception)
+	require.Equal(t, "ConnectException", failed.Tasks[7].Exception)
 	require.Empty(t, c.Tasks, "an earlier result does not change")
-	long := apply("status-task-a-1-7", status(Failed, strings.Repeat("é", 10_000)), 5).Tasks[7].Exception
-	require.True(t, len(long) < 2*maxText && utf8.ValidString(long))
 
 	for _, ignored := range []string{"status-topic-orders:connector-a-1", "status-task-a-1-x", "status-task-7"} {
 		require.Len(t, apply(ignored, status(Failed, ""), 6).Tasks, 1)
@@ -46,15 +45,25 @@ func TestStatuses(t *testing.T) {
 	require.Zero(t, s.topics["status"].count)
 }
 
-func TestCredentialsInExceptionsAreMasked(t *testing.T) {
-	padding := strings.Repeat("x ", (maxText-len("postgres://app:hunt"))/2)
+func TestOnlyTheClassesOfExceptionsAreKept(t *testing.T) {
+	const wrapper = "org.apache.kafka.connect.errors.ConnectException: Exiting WorkerSinkTask\r\n\tat X.java\n"
 	for trace, want := range map[string]string{
-		"No suitable driver found for jdbc:mysql://db/shop?password=hunter2":  "No suitable driver found for jdbc:mysql://db/shop?password=***",
-		"Value not specified for key 'hunter2' in JAAS config\r\n\tat X.java": "Value not specified for key '***' in JAAS config",
-		padding + "postgres://app:hunter2@db":                                 padding + "postgres://app:***@d...",
+		wrapper: "ConnectException",
+		wrapper + "Caused by: a.b.RetriableException\nCaused by: java.sql.SQLException: PIN=hunter2": "ConnectException, caused by SQLException",
+		wrapper + "Caused by: hunter2":   "ConnectException",
+		"java.lang.OutOfMemoryError\r\n": "OutOfMemoryError",
+		"mysql -phunter2":                "",
+		strings.Repeat("é", 10_000):      "",
 	} {
 		got, _ := parseValue(status(Failed, trace), 1)
 		require.Equal(t, want, got.Exception)
+	}
+	// Every output takes its text from the status.
+	for _, text := range leaks.UnmaskedSecrets {
+		for _, trace := range []string{text, "a.B_Exception: " + text, wrapper + "Caused by: a.SQLException: " + text, wrapper + "Caused by: " + text} {
+			got, _ := parseValue(status(Failed, trace), 1)
+			require.NotContains(t, fmt.Sprintf("%+v", got), "hunter2")
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/secrets"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -66,6 +67,8 @@ type Quote struct {
 	IsCrash bool `json:"crash,omitempty"`
 	// Lines holds the telling line and, if it is another one, the root exception. It is empty if quotes are disabled.
 	Lines []string `json:"lines"`
+	// Exception is the class of the root exception, which stands in for Lines if quotes are disabled. It is absent otherwise.
+	Exception string `json:"exception,omitempty"`
 	// IsLinked is set if the diagnosis uses the entries, or if they name a stalled partition. Otherwise only their timing fits.
 	IsLinked bool `json:"linked"`
 	// AlsoIn lists the other sources that have the same lines.
@@ -87,7 +90,8 @@ func (q *Quote) IsInPod(pod string) bool {
 // These limit the lists of a report.
 const maxQuotes, maxThreadStates, maxNotes = 5, 3, 5
 
-// Report selects what to show beside a diagnosis, which may be nil. Without withText, the report has no text from the files.
+// Report selects what to show beside a diagnosis, which may be nil. Without withText, the report has no text from the files
+// except the classes of exceptions.
 func (r *Result) Report(d *api.Diagnosis, clock humanize.Clock, withText bool) *Report {
 	var used []int
 	for _, f := range cmp.Or(d, new(api.Diagnosis)).Findings {
@@ -211,6 +215,8 @@ func (o *observation) quote(withText bool) Quote {
 	}
 	if withText {
 		q.Lines = c.quotes()
+	} else {
+		q.Exception = cmp.Or(secrets.ExceptionClass(c.root), secrets.ExceptionClass(c.first))
 	}
 	return q
 }

@@ -38,6 +38,15 @@ func Open[T any](parse func(...[]byte) (T, error), paths ...string) (*File[T], e
 	return f, f.read()
 }
 
+// OpenOptional is like Open for a file that may not exist yet. Get returns the zero value until it does.
+func OpenOptional[T any](parse func(...[]byte) (T, error), path string) (*File[T], error) {
+	f := &File[T]{paths: []string{path}, parse: parse, seen: make([]stamp, 1)}
+	if err := f.read(); !errors.Is(err, os.ErrNotExist) {
+		return f, err
+	}
+	return f, nil
+}
+
 // Get returns the current value, reloading it first if a file has changed.
 func (f *File[T]) Get() T {
 	f.mu.Lock()

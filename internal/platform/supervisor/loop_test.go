@@ -137,7 +137,7 @@ func TestRestartsAfterAnyExit(t *testing.T) {
 				requireDelay(t, seconds*time.Second, delay)
 				require.Equal(t, i+1, worker.state.Restarts)
 			}
-			c.change(stableAfter, func() {})
+			c.change(StableAfter, func() {})
 			require.Equal(t, 1, c.exit(e).state.Failures, "the worker was stable")
 			_, delay := c.awaitWorker()
 			requireDelay(t, firstDelay, delay)

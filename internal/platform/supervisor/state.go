@@ -62,10 +62,12 @@ type State struct {
 	Idle bool
 	// RetryAt is when the next worker starts. It is zero in the state that a worker receives.
 	RetryAt time.Time
-
-	// streak is the number of consecutive failures with any cause.
-	streak int
+	// Streak is the number of consecutive failures with any cause.
+	Streak int
 }
+
+// KeepsFailing reports whether restarts have not helped, so that the instance needs an operator.
+func (s *State) KeepsFailing() bool { return s.Idle || s.Streak >= idleAfter }
 
 const (
 	// firstDelay is the delay after the first failure. It keeps a crash loop within the limit on connections to a
@@ -73,8 +75,8 @@ const (
 	firstDelay = 5 * time.Second
 	// maxDelay caps the delay, which doubles with each consecutive failure.
 	maxDelay = 5 * time.Minute
-	// stableAfter is how long a worker must run for its next failure not to count as consecutive.
-	stableAfter = 10 * time.Minute
+	// StableAfter is how long a worker must run for its next failure not to count as consecutive.
+	StableAfter = 10 * time.Minute
 	// idleAfter is the number of consecutive memory failures, or of unclean container stops, that make the sidecar idle.
 	idleAfter = 3
 	// memoryDelay is the delay between attempts of a worker that lacks memory. Each attempt reads the broker's logs.
@@ -87,17 +89,17 @@ const (
 
 // fail records the failure of a worker that ran for the given time, and schedules the next attempt.
 func (s *State) fail(f Failure, ran time.Duration, now time.Time) {
-	if ran >= stableAfter {
-		s.streak = 0
+	if ran >= StableAfter {
+		s.Streak = 0
 	}
-	if s.streak == 0 || f.Cause != s.Last.Cause {
+	if s.Streak == 0 || f.Cause != s.Last.Cause {
 		s.Failures = 0
 	}
 	s.Last, s.FailedAt = f, now
 	s.Failures++
 	s.Restarts++
-	s.streak++
-	delay := doubled(firstDelay, s.streak-1, maxDelay)
+	s.Streak++
+	delay := doubled(firstDelay, s.Streak-1, maxDelay)
 	if s.Idle = f.Cause == Memory && s.Failures >= idleAfter; s.Idle {
 		delay = memoryDelay
 	}

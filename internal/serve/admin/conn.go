@@ -48,15 +48,17 @@ func (s *Server) serveConn(ctx context.Context, nc net.Conn, broker kafka.NodeID
 	}
 }
 
-var errNotLocal = errors.New("without authentication, only clients at 127.0.0.1 and ::1 are served; " +
-	"set admin.sasl.mechanisms, admin.tls.client-ca-file or admin.allow-anonymous")
+var errNotTrusted = errors.New("without authentication, only local clients that run as root or as kraftside's user are served; " +
+	"use sudo, or set admin.sasl.mechanisms, admin.tls.client-ca-file or admin.allow-anonymous")
 
 // handshake prepares the connection for its first request. It performs the TLS handshake and takes the principal from
 // the client certificate.
 func (c *conn) handshake(ctx context.Context) error {
 	if !c.auth.Required() {
-		if c.o.LocalOnly && !loopback.IsLocalClient(c.RemoteAddr().String()) {
-			return errNotLocal
+		if c.o.LocalOnly {
+			if err := loopback.CheckClient(c.RemoteAddr().String(), c.LocalAddr().String()); err != nil {
+				return fmt.Errorf("%w; %w", err, errNotTrusted)
+			}
 		}
 		c.session = *authn.SessionOf(authn.Anonymous)
 	}

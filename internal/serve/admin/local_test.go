@@ -5,12 +5,13 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// sourcedConn is a connection with the given source address.
+// sourcedConn is a connection with the given source address instead of its own.
 type sourcedConn struct {
 	net.Conn
 	source string
@@ -29,8 +30,8 @@ func TestLocalOnly(t *testing.T) {
 		login        Login
 		served       bool
 	}{
-		{name: "local client", source: "127.0.0.1", localOnly: true, served: true},
-		{name: "local IPv6 client", source: "::1", localOnly: true, served: true},
+		{name: "local client", localOnly: true, served: true},
+		{name: "local client of an unknown user", source: "::1", localOnly: true, served: runtime.GOOS != "linux"},
 		{name: "Istio proxy", source: "127.0.0.6", localOnly: true},
 		{name: "anonymous access", source: "127.0.0.6", served: true},
 		{name: "authentication", source: "127.0.0.6", localOnly: true, login: Login{Mechanisms: []string{Plain}, UsersFile: users}, served: true},
@@ -40,14 +41,23 @@ func TestLocalOnly(t *testing.T) {
 			e := newEndpoint(t, func(o *Options) {
 				o.LocalOnly, o.Login, o.Log = c.localOnly, c.login, slog.New(slog.NewTextHandler(logged, nil))
 			})
-			client, server := net.Pipe()
+			l, err := net.Listen("tcp", "127.0.0.1:0")
+			require.NoError(t, err)
+			defer l.Close()
+			client, err := net.Dial("tcp", l.Addr().String())
+			require.NoError(t, err)
+			server, err := l.Accept()
+			require.NoError(t, err)
+			if c.source != "" {
+				server = sourcedConn{server, c.source}
+			}
 			done := make(chan struct{})
 			go func() {
 				defer close(done)
 				defer server.Close()
-				e.server.serveConn(t.Context(), sourcedConn{server, c.source}, 1)
+				e.server.serveConn(t.Context(), server, 1)
 			}()
-			_, err := client.Write(framed(0, 18, 0, 0, 0, 0, 0, 1, 0, 0)) // ApiVersions v0
+			_, err = client.Write(framed(0, 18, 0, 0, 0, 0, 0, 1, 0, 0)) // ApiVersions v0
 			if err == nil {
 				_, err = client.Read(make([]byte, 4))
 			}

@@ -57,8 +57,8 @@ type Options struct {
 	// Otherwise every client may see everything.
 	Login      Login
 	Authorizer Authorizer
-	// LocalOnly closes connections from any address other than 127.0.0.1 and ::1. It has no effect if Login
-	// requires authentication.
+	// LocalOnly closes every connection that loopback.CheckClient rejects. It has no effect if Login requires
+	// authentication.
 	LocalOnly bool
 	// OnRequest is called for every request with Kafka's name for the API, or "Unknown", and the result. It may be nil.
 	OnRequest func(api, result string)

@@ -1,8 +1,6 @@
 package web
 
 import (
-	"crypto/sha256"
-	"crypto/subtle"
 	"crypto/tls"
 	"crypto/x509"
 	"net"
@@ -21,22 +19,26 @@ import (
 //
 //   - AllowAnonymous is set.
 //   - The client presented a certificate signed by TLS.ClientCA.
-//   - The request carries a token from TokenFile (Authorization: Bearer).
-//   - The client is local: it connects from 127.0.0.1 or ::1, the Host header names a loopback address, and no
-//     header shows that a proxy or browser is acting for someone else. The Host check prevents DNS rebinding, in
-//     which another site makes a browser send requests here under that site's name.
+//   - The client has a token from TokenFile. Peers and the command line prove that with package tokentls. Other clients
+//     send the token (Authorization: Bearer).
+//   - The client is local: loopback.CheckClient accepts it, the Host header names a loopback address, and no header shows
+//     that a proxy or browser is acting for someone else. The Host check prevents DNS rebinding, in which another site
+//     makes a browser send requests here under that site's name.
 //
-// A reverse proxy that adds no such header counts as a local client, and so does everyone behind it. Set
+// A reverse proxy that runs as root or as this process's user, and adds no such header, counts as a local client. Set
 // DistrustLoopback in that case.
 //
 // Files are reloaded when they change.
 type Access struct {
 	// TokenFile holds one token per line, so that tokens can be rotated. Requests to peers use the first token.
+	// If the file does not exist yet, no token is valid and no peer is queried until it does.
 	TokenFile      string
 	TLS            TLSFiles
 	AllowAnonymous bool
 	// DistrustLoopback requires the same credentials from clients on this host as from remote clients.
 	DistrustLoopback bool
+	// AnyLocalUser trusts local clients whichever user they run as. It is for data that is not confidential.
+	AnyLocalUser bool
 }
 
 // TLSFiles names PEM files. Cert and Key must be set together, and ClientCA requires both.
@@ -46,23 +48,21 @@ type TLSFiles struct{ Cert, Key, ClientCA string }
 type guard struct {
 	anonymous     bool
 	trustLoopback bool
-	tokens        *reload.File[[]token] // nil if no tokens are configured
+	checkClient   func(remote, local string) error // decides whether to trust a local client
+	tokenFile     string
+	tokens        *reload.File[tokens] // nil if no tokens are configured
 	keyPair       *reload.File[*tls.Certificate]
 	clientCA      *reload.File[*x509.CertPool] // nil if client certificates are not used
 }
 
-// token is a bearer token and its digest. Digests are compared in constant time, so that timing reveals nothing about
-// the token.
-type token struct {
-	text   string
-	digest [sha256.Size]byte
-}
-
 func newGuard(a Access) (*guard, error) {
-	g := &guard{anonymous: a.AllowAnonymous, trustLoopback: !a.DistrustLoopback}
+	g := &guard{anonymous: a.AllowAnonymous, trustLoopback: !a.DistrustLoopback, checkClient: loopback.CheckClient, tokenFile: a.TokenFile}
+	if a.AnyLocalUser {
+		g.checkClient = func(string, string) error { return nil }
+	}
 	var err error
 	if a.TokenFile != "" {
-		if g.tokens, err = reload.Open(parseTokens, a.TokenFile); err != nil {
+		if g.tokens, err = reload.OpenOptional(parseTokens, a.TokenFile); err != nil {
 			return nil, err
 		}
 	}
@@ -72,24 +72,56 @@ func newGuard(a Access) (*guard, error) {
 // protect wraps h to reject requests that Access does not allow.
 func (g *guard) protect(h handler) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		if g.anonymous || hasCertificate(r) || g.hasToken(r) || g.trustLoopback && fromThisHost(r) {
+		if g.anonymous || hasCertificate(r) || g.currentTokens().accept(r) {
 			return h(w, r)
 		}
-		if g.tokens != nil {
+		var details []string
+		if g.trustLoopback && fromThisHost(r) {
+			err := g.checkClient(r.RemoteAddr, localAddress(r))
+			if err == nil {
+				return h(w, r)
+			}
+			details = []string{err.Error()}
+		}
+		refusal := g.refusal()
+		refusal.details = details
+		if refusal.status == http.StatusUnauthorized {
 			w.Header().Set("WWW-Authenticate", `Bearer realm="kraftside"`)
-			return fail(http.StatusUnauthorized, codeUnauthorized,
-				"a valid bearer token is required; see http.token-file")
 		}
-		if !g.trustLoopback {
-			return fail(http.StatusForbidden, codeForbidden,
-				"http.trust-loopback is false, so every client needs credentials; see http.token-file and http.tls.client-ca-file")
-		}
-		return fail(http.StatusForbidden, codeForbidden,
-			"only local clients are allowed; remote clients need http.token-file, http.tls.client-ca-file or http.allow-anonymous")
+		return refusal
 	}
 }
 
-// ForThisHost restricts h to local clients, as defined by Access.
+// refusal returns the error for a client without access.
+func (g *guard) refusal() *failure {
+	switch {
+	case g.awaitsToken():
+		return fail(http.StatusForbidden, codeForbidden, "http.token-file has no token yet, so no token is valid; create that file")
+	case g.tokens != nil:
+		return fail(http.StatusUnauthorized, codeUnauthorized, "a valid bearer token is required; see http.token-file")
+	case !g.trustLoopback:
+		return fail(http.StatusForbidden, codeForbidden,
+			"http.trust-loopback is false, so every client needs credentials; see http.token-file and http.tls.client-ca-file")
+	}
+	return fail(http.StatusForbidden, codeForbidden, "only local clients that run as root or as kraftside's user are allowed; "+
+		"other clients need http.token-file, http.tls.client-ca-file or http.allow-anonymous")
+}
+
+// IsFromOwnUser reports whether loopback.CheckClient accepts the client of r.
+func IsFromOwnUser(r *http.Request) bool {
+	return loopback.CheckClient(r.RemoteAddr, localAddress(r)) == nil
+}
+
+// localAddress returns the server's end of r's connection, or "" if it is unknown.
+func localAddress(r *http.Request) string {
+	if local, is := r.Context().Value(http.LocalAddrContextKey).(net.Addr); is {
+		return local.String()
+	}
+	return ""
+}
+
+// ForThisHost restricts h to the clients on this host, whichever user they run as. It is for handlers that check a token of
+// their own, or serve only public data.
 func ForThisHost(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !fromThisHost(r) {
@@ -106,23 +138,8 @@ func ForThisHost(h http.Handler) http.Handler {
 // certificate that was presented.
 func hasCertificate(r *http.Request) bool { return r.TLS != nil && len(r.TLS.VerifiedChains) > 0 }
 
-func (g *guard) hasToken(r *http.Request) bool {
-	if g.tokens == nil {
-		return false
-	}
-	scheme, sent, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	if !strings.EqualFold(scheme, "bearer") {
-		return false
-	}
-	digest, same := sha256.Sum256([]byte(strings.TrimSpace(sent))), 0
-	for _, t := range g.tokens.Get() {
-		same |= subtle.ConstantTimeCompare(digest[:], t.digest[:])
-	}
-	return same == 1
-}
-
 // isProxyHeader reports whether a header, in its canonical form, is added by a reverse proxy or a service mesh.
-// A proxy cannot add one to opaque TCP or TLS traffic, so a proxy on this host that does that needs http.trust-loopback=false.
+// A proxy cannot add one to opaque TCP or TLS traffic, and is then recognized only by its user.
 func isProxyHeader(name string) bool {
 	return name == "Forwarded" || name == "X-Real-Ip" || name == "Via" ||
 		strings.HasPrefix(name, "X-Forwarded-") || strings.HasPrefix(name, "X-Envoy-") || strings.HasPrefix(name, "L5d-")

@@ -5,11 +5,13 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/platform/loopback"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -169,9 +171,25 @@ func TestTokensAreRotated(t *testing.T) {
 	require.Equal(t, 200, ask("newer"))
 }
 
+// A loopback connection whose user is not trusted, or cannot be determined, needs a token.
+func TestUntrustedLocalClient(t *testing.T) {
+	s := singleSidecar(t, Access{TokenFile: writeFile(t, "token", "secret")}).server
+	s.guard.checkClient = loopback.CheckClient
+	r, _ := localRequest("/v1/groups")
+	w := httptest.NewRecorder()
+	r.RemoteAddr = "127.0.0.1:0" // no socket has this port
+	s.ServeHTTP(w, r)
+	if runtime.GOOS == "linux" {
+		require.Equal(t, http.StatusUnauthorized, w.Code)
+		require.Contains(t, w.Body.String(), "cannot determine the user of the local client")
+	}
+	r.Header.Set("Authorization", "Bearer secret")
+	require.Equal(t, http.StatusOK, serveChecked(t, s, r).Code)
+}
+
 func TestBadConfigurations(t *testing.T) {
 	for name, o := range map[string]Options{
-		"no token file":           {Access: Access{TokenFile: "/does/not/exist"}},
+		"a directory":             {Access: Access{TokenFile: t.TempDir()}},
 		"no token in it":          {Access: Access{TokenFile: writeFile(t, "empty", " \n\n")}},
 		"a file that is too long": {Access: Access{TokenFile: writeFile(t, "long", string(make([]byte, 1<<20+1)))}},
 		"a certificate alone":     {Access: Access{TLS: TLSFiles{Cert: "x"}}},

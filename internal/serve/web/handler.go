@@ -103,31 +103,6 @@ func notFound(_ http.ResponseWriter, r *http.Request) error {
 	return fail(http.StatusNotFound, codeNotFound, "no such route: %.200q", r.URL.Path)
 }
 
-// limiter bounds the number of concurrent /v1 requests, separately for clients and for peers.
-type limiter struct{ clients, peers chan struct{} }
-
-func newLimiter() limiter {
-	return limiter{clients: make(chan struct{}, maxRequests), peers: make(chan struct{}, maxRequests)}
-}
-
-func (p limiter) limit(h handler) handler {
-	return func(w http.ResponseWriter, r *http.Request) error {
-		slots := p.clients
-		if isLocal(r) {
-			slots = p.peers
-		}
-		select {
-		case slots <- struct{}{}:
-			defer func() { <-slots }()
-			return h(w, r)
-		default:
-			w.Header().Set("Retry-After", "1")
-			return fail(http.StatusServiceUnavailable, codeBusy,
-				"%d requests are already in progress; try again in a second", maxRequests)
-		}
-	}
-}
-
 // peerHeader is the HTTP header that marks a request that one sidecar sends to another while serving a client's
 // request. Its value is the ID of the sender's local broker.
 const peerHeader = "Kraftside-Peer"

@@ -8,10 +8,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/cohort"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/pipeline"
@@ -69,6 +71,7 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 	if err != nil {
 		return out, err
 	}
+	selectsOnAnyPage, _ := parseIncidentFilter(q, page{}) // the parameters are valid
 	only, isOne, err := parseSubject(q)
 	if err != nil {
 		return out, err
@@ -90,15 +93,25 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 		default:
 			records = v.Incidents.OfGroups()
 		}
-		onlyEnded := !isOne && q.Get("ended") == "true"
+		if isOne {
+			for _, record := range records {
+				ours.list = append(ours.list, convert.Incident(record, now))
+			}
+			return ours, nil
+		}
+		if q.Get("ended") == "true" { // status requests these, and must not pay for wording the open ones during a large outage
+			records = slices.DeleteFunc(records, (*incident.Incident).IsOpen)
+		}
+		examples := foldAbridged(v, records, now, selectsOnAnyPage)
 		for _, record := range records {
-			// status requests the ended incidents, and must not pay for wording the open ones during a large outage.
-			if onlyEnded && record.IsOpen() {
+			if record.IsAbridged && examples[record.ID] == nil {
 				continue
 			}
-			switch i := convert.Incident(record, now); {
-			case isOne:
-				ours.list = append(ours.list, i)
+			i := convert.Incident(record, now)
+			if record.IsAbridged {
+				i.Cohort = examples[record.ID].Cohort
+			}
+			switch {
 			case !selects(&i):
 			case ours.isFull(p):
 				return ours, nil
@@ -119,8 +132,28 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 		if out.Next = ""; len(out.Incidents) > p.limit {
 			out.Incidents, out.Next = out.Incidents[:p.limit], incidentList.token(&out.Incidents[p.limit-1])
 		}
+	} else {
+		out.Incidents = merge.FoldIncidents(out.Incidents, cohort.MinGroups)
 	}
 	return out, nil
+}
+
+// foldAbridged returns one of the selected abridged incidents of each cohort, by its ID. It counts only the groups that v is responsible
+// for, because other sidecars may have copies of the same records.
+func foldAbridged(v *pipeline.View, records []*incident.Incident, now time.Time, selects func(*api.Incident) bool) map[string]*api.Incident {
+	var abridged []api.Incident
+	for _, record := range records {
+		if home, _ := v.Partition(record.Partition); record.IsAbridged && home.Answers {
+			if i := incident.ToAPI(record, now); selects(&i) {
+				abridged = append(abridged, i)
+			}
+		}
+	}
+	examples := make(map[string]*api.Incident)
+	for _, i := range merge.FoldIncidents(abridged, 1) {
+		examples[i.ID] = &i
+	}
+	return examples
 }
 
 // parseIncidentFilter returns a function that applies the "since", "severity", "ended" and "after" parameters.

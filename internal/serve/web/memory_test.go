@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"sync"
 	"testing"
+
+	"github.com/kraftside/kraftside/internal/serve/tokentls"
 )
 
 // memoryServer serves in-memory connections, so that tests can use simulated time.
@@ -15,12 +17,12 @@ type memoryServer struct {
 	close  func()
 }
 
-func newMemoryServer(tb testing.TB, h http.Handler) *memoryServer {
+func newMemoryServer(tb testing.TB, keys func() tokentls.Keys, h http.Handler) *memoryServer {
 	m := &memoryServer{conns: make(chan net.Conn), closed: make(chan struct{})}
 	m.close = sync.OnceFunc(func() { close(m.closed) })
 	server := &http.Server{Handler: h}
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = server.Serve(m) }) // the error only reports that the server was closed
+	serving.Go(func() { _ = tokentls.Serve(server, m, keys) }) // the error only reports that the server was closed
 	tb.Cleanup(func() {
 		_ = server.Close() // any error concerns connections that are no longer in use
 		serving.Wait()

@@ -199,6 +199,7 @@ func recordedServer(t *testing.T) *Server {
 		View: p.View, Now: func() time.Time { return now }, TraceURL: "https://jaeger.example/trace/{traceId}",
 		Metrics: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "a_metric 1\n") }),
 	}
+	o.Access.AnyLocalUser = true // the requests have no socket
 	s, err := New(o)
 	require.NoError(t, err)
 	return s
@@ -309,7 +310,7 @@ func TestOpenAPIServed(t *testing.T) {
 
 // The handler that stands in for a Server responds with a different body than the Server's own errors.
 func TestOpenAPINotReady(t *testing.T) {
-	h := NotReady(func() []api.Reason { return []api.Reason{{What: "no configuration", Do: "create it"}} })
+	h := notReady(func() []api.Reason { return []api.Reason{{What: "no configuration", Do: "create it"}} })
 	for path := range publishedContract(t).at("/paths") {
 		r, _ := localRequest(path)
 		serveChecked(t, h, r)
@@ -323,7 +324,7 @@ func TestOpenAPILag(t *testing.T) {
 		w = lagtest.New(t, nil)
 		w.Trouble()
 	})
-	s, err := New(Options{View: w.View, Now: w.Now, Lag: func() *lag.Tracker { return w.Tracker }})
+	s, err := New(Options{View: w.View, Now: w.Now, Access: Access{AnyLocalUser: true}, Lag: func() *lag.Tracker { return w.Tracker }})
 	require.NoError(t, err)
 	paths := []string{"/v1/status", "/v1/groups", "/v1/summaries"}
 	for g := range w.View().GroupsFrom("") {

@@ -3,7 +3,6 @@ package web
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -38,35 +37,11 @@ func newClient(o Peers, clusterID func() string, now func() time.Time, g *guard)
 	}
 	c := &client{Peers: o, clusterID: clusterID, now: now, guard: g, dial: new(net.Dialer).DialContext}
 	c.http = http.Client{
-		Transport: &http.Transport{
-			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-				return c.dial(ctx, network, address)
-			},
-			DialTLSContext:      c.dialTLS,
-			DisableCompression:  true,
-			MaxIdleConnsPerHost: 1,
-			IdleConnTimeout:     30 * time.Second,
-		},
-		// Never follow redirects: the token is meant for the peer only.
+		Transport: &peerTransport{client: c},
+		// Never follow redirects: the request is meant for the peer only.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return c, nil
-}
-
-// dialTLS connects using the current contents of the certificate files.
-func (c *client) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := c.dial(ctx, network, address)
-	if err != nil {
-		return nil, err
-	}
-	config := c.guard.clientTLS()
-	if config.ServerName, _, err = net.SplitHostPort(address); err == nil {
-		secured := tls.Client(conn, config)
-		if err = secured.HandshakeContext(ctx); err == nil {
-			return secured, nil
-		}
-	}
-	return nil, errors.Join(err, conn.Close())
 }
 
 // answer holds one peer's response body, or the error with which the request to that peer failed.
@@ -86,6 +61,7 @@ func (p peer) missing(err error) api.Missing {
 	if m.NotListening = errors.Is(err, syscall.ECONNREFUSED); m.NotListening {
 		m.Error = "no sidecar is listening at " + p.address + " (connection refused)"
 	}
+	m.Unauthorized = errors.Is(err, errNoOwnToken) || errors.Is(err, errOtherToken)
 	if refused, is := errors.AsType[*statusError](err); is {
 		m.Unauthorized = refused.status == http.StatusUnauthorized || refused.status == http.StatusForbidden
 	}
@@ -116,7 +92,7 @@ func (c *client) open(
 	if sent != nil {
 		method = http.MethodPost
 	}
-	r, err := http.NewRequestWithContext(ctx, method, c.scheme()+"://"+p.address+target, bytes.NewReader(sent))
+	r, err := http.NewRequestWithContext(ctx, method, "http://"+p.address+target, bytes.NewReader(sent))
 	if err != nil {
 		return nil, err
 	}
@@ -125,9 +101,6 @@ func (c *client) open(
 	r.Header["Idempotency-Key"] = nil
 	maps.Copy(r.Header, header)
 	protocolversion.Set(r.Header)
-	if c.guard.tokens != nil {
-		r.Header.Set("Authorization", "Bearer "+c.guard.tokens.Get()[0].text)
-	}
 	response, err := c.http.Do(r)
 	c.timeouts.record(p.broker, err)
 	if err != nil {
@@ -175,7 +148,7 @@ func (c *client) read(p peer, response *http.Response) ([]byte, error) {
 		refused := &statusError{status: response.StatusCode}
 		var parsed struct {
 			api.Error
-			Reasons []api.Reason // from NotReady
+			Reasons []api.Reason // from notReady
 		}
 		if json.Unmarshal(body, &parsed) == nil {
 			refused.body = parsed.Error.Error
@@ -188,13 +161,6 @@ func (c *client) read(p peer, response *http.Response) ([]byte, error) {
 		return nil, errTooLarge
 	}
 	return body, nil
-}
-
-func (c *client) scheme() string {
-	if c.guard.keyPair != nil {
-		return "https"
-	}
-	return "http"
 }
 
 // explain shortens the error from a request to peer p. It removes the details that the peer's entry in the list of

@@ -17,7 +17,7 @@ import (
 )
 
 // Peers configures how to reach the sidecars of other brokers. Those sidecars are assumed to be configured like this
-// one. Requests to them use TLS if this sidecar serves TLS, and carry this sidecar's certificate and token.
+// one. See client.connect for how requests to them are secured.
 type Peers struct {
 	// Listener names the broker listener whose host the sidecars run on. It may be empty if all of a broker's listeners
 	// are on the same host.
@@ -139,7 +139,7 @@ func (o *Peers) Host(b *image.Broker) string {
 	return host
 }
 
-// hostOf returns the host of b's sidecar. It never guesses, because requests to that host may carry a token.
+// hostOf returns the host of b's sidecar. It never guesses, because without a token nothing verifies the peer.
 func (o *Peers) hostOf(b *image.Broker) (host string, err error) {
 	if o.Address != "" && !strings.Contains(o.Address, "{host}") {
 		return "", nil // the address does not depend on the host

@@ -85,7 +85,7 @@ func TestFaultyPeers(t *testing.T) {
 		"refuses": {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			writeJSON(w, http.StatusUnauthorized, api.Error{Error: api.ErrorBody{Code: codeUnauthorized, Message: "a bearer token is needed"}})
 		}), "responded with status 401: a bearer token is needed"},
-		"is idle": {NotReady(func() []api.Reason { return []api.Reason{{What: "the instance is idle", Do: "wait"}} }),
+		"is idle": {notReady(func() []api.Reason { return []api.Reason{{What: "the instance is idle", Do: "wait"}} }),
 			"the instance is idle"},
 		"fails":        {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "<html>", http.StatusBadGateway) }), "responded with status 502"},
 		"redirects":    {http.RedirectHandler("http://b3.example:9464/v1/groups", http.StatusTemporaryRedirect), "responded with status 307"},
@@ -246,21 +246,6 @@ func TestScopeAllQueriesNoPeers(t *testing.T) {
 	s.metadata(brokers(3)...)
 	require.Empty(t, missingOf(t, s.sidecars[kafka.NoNode].get("/v1/groups")))
 	require.Empty(t, missingOf(t, s.sidecars[kafka.NoNode].get("/v1/status")))
-}
-
-// Requests to peers carry the first configured token, and the peers accept it.
-func TestPeerRequestsCarryToken(t *testing.T) {
-	path := writeFile(t, "token", "first\nsecond\n")
-	s := manySidecars(t, 2, func(_ kafka.NodeID, o *Options) { o.Access = Access{TokenFile: path} })
-	require.Empty(t, missingOf(t, s.sidecars[1].get("/v1/groups")))
-	s = manySidecars(t, 2, func(id kafka.NodeID, o *Options) {
-		if o.Access = (Access{}); id == 1 {
-			o.Access.TokenFile = path
-		}
-	})
-	got := decode[api.Completeness](t, s.sidecars[1].get("/v1/groups"))
-	require.Equal(t, []api.Missing{{Broker: 2, Host: "b2.example", Error: "responded with status 403: only local clients are allowed; " +
-		"remote clients need http.token-file, http.tls.client-ca-file or http.allow-anonymous", Unauthorized: true}}, got.Missing)
 }
 
 // Once the coordinator's sidecar has responded about a group, the request does not wait for the other peers.

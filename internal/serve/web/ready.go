@@ -75,7 +75,7 @@ func (s *Server) reasons(v *pipeline.View) []api.Reason {
 
 // warnings lists the problems that an operator should know about but that do not affect readiness.
 func (s *Server) warnings(v *pipeline.View) []api.Reason {
-	all := s.panicWarnings()
+	all := append(s.panicWarnings(), s.guard.warnings()...)
 	if s.o.Warnings != nil {
 		all = append(all, s.o.Warnings()...)
 	}

@@ -78,7 +78,8 @@ func (s *scenario) add(node kafka.NodeID, o pipeline.Options, change func(*Optio
 	c.server, err = New(c.options)
 	require.NoError(s.tb, err)
 	c.server.peers.dial = s.dial
-	c.listener = newMemoryServer(s.tb, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	c.server.guard.checkClient = func(string, string) error { return nil } // most requests have no socket
+	c.listener = newMemoryServer(s.tb, c.server.guard.keys, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c.faulty != nil {
 			protocolversion.Set(w.Header())
 			c.faulty.ServeHTTP(w, r)

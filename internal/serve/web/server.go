@@ -52,6 +52,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/serve/tokentls"
 	"github.com/kraftside/kraftside/internal/serve/ui"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -127,6 +128,8 @@ type Options struct {
 	Events *Events
 	// Notifies is true if the sidecar sends notifications. See Server.ReportsCluster.
 	Notifies bool
+	// NoReceiver is true if the sidecar would send notifications, but has no receiver.
+	NoReceiver bool
 	// Metrics serves /metrics. It is nil if there are no metrics.
 	Metrics http.Handler
 
@@ -277,8 +280,9 @@ const (
 	stopTimeout       = 5 * time.Second
 )
 
-// Serve serves on l, with TLS if Access configures it, until ctx is done. It then gives open requests a few seconds to
-// finish and returns nil. If the listener fails, Serve returns that error. It always closes l.
+// Serve serves on l until ctx is done. It uses TLS if Access configures it, and for clients of package tokentls.
+// It then gives open requests a few seconds to finish and returns nil. If the listener fails, Serve returns that error.
+// It always closes l.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	h := &http.Server{
 		Handler:           s,
@@ -304,7 +308,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	if h.TLSConfig != nil {
 		err = h.ServeTLS(l, "", "")
 	} else {
-		err = h.Serve(l)
+		err = tokentls.Serve(h, l, s.guard.keys)
 	}
 	if !stop() {
 		<-stopped

@@ -52,6 +52,9 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
 	}
 	out.NotCurrent = roles.relevant(out.NotCurrent)
 	if !isLocal(r) {
+		if out.Attention != nil {
+			out.Attention.Onsets = nil
+		}
 		describe.AddDocuments(out, humanize.Clock{Now: s.o.Now()})
 	}
 	writeJSON(w, http.StatusOK, out)
@@ -91,6 +94,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 		Attention:      convert.Attention(v, checker),
 		RecentChanges:  convert.RecentChanges(v),
 		Version:        s.o.Version,
+		NoReceiver:     s.o.NoReceiver,
 	}
 	if a := out.Attention; a != nil {
 		for i := range a.Groups {
@@ -100,6 +104,7 @@ func (s *Server) ownStatus(v *pipeline.View) *api.Status {
 	}
 	if rules := s.o.GroupRules(); rules != nil {
 		out.IgnoredGroups = convert.IgnoredGroups(v, checker, func(id string) bool { return rules.For(id).Ignore })
+		out.IgnoreRules = convert.IgnoreRules(rules)
 	}
 	if s.o.Lag() != nil {
 		out.Lag = summarizeLag(checker)

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/kraftside/kraftside/internal/platform/reload"
+	"github.com/kraftside/kraftside/internal/serve/tokentls"
 )
 
 var errTLSFiles = errors.New("http.tls: set both the certificate and its key; a client CA also requires both")
@@ -31,7 +32,10 @@ func (g *guard) serverTLS() *tls.Config {
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
-		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			if tokentls.IsRequested(hello.ServerName) {
+				return g.keys().ServerConfig(hello.ServerName)
+			}
 			c := &tls.Config{
 				MinVersion:   tls.VersionTLS12,
 				Certificates: []tls.Certificate{*g.keyPair.Get()},
@@ -45,8 +49,8 @@ func (g *guard) serverTLS() *tls.Config {
 	}
 }
 
-// clientTLS returns the TLS configuration for requests to peers. A certificate must be configured. Peers share this
-// sidecar's configuration, so their certificates are verified against the client CA if there is one, and otherwise
+// clientTLS returns the TLS configuration for requests to peers without a token. A certificate must be configured. Peers
+// share this sidecar's configuration, so their certificates are verified against the client CA if there is one, and otherwise
 // against the system roots. The sidecar presents its own certificate as the client certificate.
 func (g *guard) clientTLS() *tls.Config {
 	c := &tls.Config{

@@ -19,10 +19,13 @@ var configured atomic.Value // a string
 func SetBase(url string) { configured.Store(strings.TrimRight(url, "/")) }
 
 // Finding returns the URL of the section for a kind of finding.
-func Finding(kind string) string {
+func Finding(kind string) string { return Page("findings.md#" + strings.ToLower(kind)) }
+
+// Page returns the URL of a path in the docs directory.
+func Page(path string) string {
 	base, _ := configured.Load().(string)
 	if base == "" {
 		base = Default
 	}
-	return base + "/findings.md#" + strings.ToLower(kind)
+	return base + "/" + path
 }

@@ -32,7 +32,7 @@ const OwnProblem = "This is kraftside's own problem, not a sign of a Kafka outag
 // are the reason and the advice that /readyz gives.
 // isOwnFault is set if the cause is known to be on kraftside's side.
 func MetadataUnavailable(what, do string, isOwnFault bool) Diagnosis {
-	place := "It may be cut off or misconfigured, and cannot tell whether Kafka works."
+	place := "It may be cut off, or Kafka may be overloaded. It cannot tell whether Kafka works."
 	if isOwnFault {
 		place = OwnProblem
 	}

@@ -4,16 +4,17 @@
 package alertmanager
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/docs"
 	"github.com/kraftside/kraftside/test/harness/jvm"
 	"github.com/kraftside/kraftside/test/harness/launch"
 )
@@ -45,48 +46,41 @@ func Tool(t testing.TB, name string) string {
 	return filepath.Join(dir, name)
 }
 
-// Config describes an Alertmanager with one route. Its group_wait is 1 s, and it repeats no notification within a day.
+// Config describes an Alertmanager.
 type Config struct {
 	// Address is the HOST:PORT to listen on, and Prefix is the path prefix of all routes, such as "/alertmanager", or empty.
 	Address, Prefix string
 	// Log is the path of the log file.
 	Log string
-	// Receiver is the URL of the webhook that receives firing and resolved alerts.
+	// Receiver is the URL of the webhook that receives the notifications. The path "/pager" or "/chat" is appended.
 	Receiver string
-	// GroupBy is the route's group_by. Nil disables grouping.
-	GroupBy []string
-	// GroupInterval is the route's group_interval. It must be positive.
-	GroupInterval time.Duration
+	// File is the content of the configuration file, whose URLs are replaced with Receiver. The default is Documented.
+	File string
 	// ClusterFlags are the flags of a replica. Nil disables clustering.
 	ClusterFlags []string
 }
 
-const configFormat = `
-route:
-  receiver: test
-  group_by: ['%s']
-  group_wait: 1s
-  group_interval: %v
-  repeat_interval: 24h
-receivers:
-  - name: test
-    webhook_configs:
-      - url: %s
-        send_resolved: true
-`
+// Documented returns the configuration file that the manual recommends.
+func Documented(t testing.TB) string {
+	guide, err := docs.Pages.ReadFile("notifications.md")
+	require.NoError(t, err)
+	blocks := regexp.MustCompile("(?s)```yaml\n(route:.*?)```").FindAllSubmatch(guide, -1)
+	require.Len(t, blocks, 1)
+	return string(blocks[0][1])
+}
+
+// exampleURL matches the webhooks of a configuration file.
+var exampleURL = regexp.MustCompile(`https://(pager|chat)\.example\.com/alerts`)
 
 // Start starts an Alertmanager, which runs until the test ends, and returns its base URL once it is ready.
 func Start(t testing.TB, c Config) string {
-	if c.GroupBy == nil {
-		c.GroupBy = []string{"..."}
-	}
 	if c.ClusterFlags == nil {
 		c.ClusterFlags = []string{"--cluster.listen-address="}
 	}
 	dir := t.TempDir()
 	file := filepath.Join(dir, "alertmanager.yml")
-	config := fmt.Appendf(nil, configFormat, strings.Join(c.GroupBy, "', '"), c.GroupInterval, c.Receiver)
-	require.NoError(t, os.WriteFile(file, config, 0o600))
+	config := exampleURL.ReplaceAllString(cmp.Or(c.File, Documented(t)), c.Receiver+"/$1")
+	require.NoError(t, os.WriteFile(file, []byte(config), 0o600))
 	cmd := exec.Command(Tool(t, "alertmanager"), append([]string{
 		"--config.file", file, "--storage.path", dir, "--log.level", "debug",
 		"--web.listen-address", c.Address, "--web.route-prefix=" + c.Prefix,

@@ -29,7 +29,7 @@ type World struct {
 	Told     map[string]int64 // lost messages reported to OnLoss, by group
 
 	tb      testing.TB
-	readers []*Reader
+	readers [][]*Reader // each list commits in one batch
 	ids     map[string]int
 	passed  time.Duration
 }
@@ -106,15 +106,25 @@ func (w *World) useTransactions() {
 
 // Reader adds a consumer group member that reads a topic from the beginning.
 func (w *World) Reader(group, topic string, rate float64) *Reader {
-	key := fmt.Sprintf(`{"groupId":%q,"memberId":"of-%s"}`, group, topic)
-	w.Groups(0,
-		fmt.Sprintf(`5 %s {"clientId":"reader","clientHost":"/10.0.0.7","subscribedTopicNames":[%q]}`, key, topic),
-		fmt.Sprintf(`8 %s {"assignedPartitions":[{"topicId":"$%d","partitions":[0]}]}`, key, w.ids[topic]),
-	)
-	r := &Reader{Rate: rate, Every: 5 * time.Second, world: w, group: group, topic: topic}
-	w.readers = append(w.readers, r)
-	r.GoTo(0)
-	return r
+	return w.Readers([]string{group}, topic, rate)[0]
+}
+
+// Readers is like Reader, for many groups at once.
+func (w *World) Readers(groups []string, topic string, rate float64) (added []*Reader) {
+	var members, commits []string
+	for _, group := range groups {
+		key := fmt.Sprintf(`{"groupId":%q,"memberId":"of-%s"}`, group, topic)
+		members = append(members,
+			fmt.Sprintf(`5 %s {"clientId":"reader","clientHost":"/10.0.0.7","subscribedTopicNames":[%q]}`, key, topic),
+			fmt.Sprintf(`8 %s {"assignedPartitions":[{"topicId":"$%d","partitions":[0]}]}`, key, w.ids[topic]),
+		)
+		r := &Reader{Rate: rate, Every: 5 * time.Second, world: w, group: group, topic: topic}
+		added, commits = append(added, r), append(commits, r.commit())
+	}
+	w.Groups(0, members...)
+	w.Groups(0, commits...)
+	w.readers = append(w.readers, added)
+	return added
 }
 
 // Leave removes the member from its group.
@@ -127,13 +137,14 @@ func (r *Reader) Leave() {
 // GoTo seeks to an offset and commits it.
 func (r *Reader) GoTo(offset int64) {
 	r.position = float64(offset)
-	r.commit()
+	r.world.Groups(0, r.commit())
 }
 
-func (r *Reader) commit() {
+// commit returns the record that commits the position.
+func (r *Reader) commit() string {
 	r.Committed = int64(r.position)
-	r.world.Groups(0, fmt.Sprintf(`1 {"group":%q,"topic":%q,"partition":0} {"offset":%d,"commitTimestamp":%d,"topicId":"$%d"}`,
-		r.group, r.topic, r.Committed, time.Now().UnixMilli(), r.world.ids[r.topic]))
+	return fmt.Sprintf(`1 {"group":%q,"topic":%q,"partition":0} {"offset":%d,"commitTimestamp":%d,"topicId":"$%d"}`,
+		r.group, r.topic, r.Committed, time.Now().UnixMilli(), r.world.ids[r.topic])
 }
 
 const tick = 100 * time.Millisecond
@@ -148,15 +159,26 @@ func (w *World) Run(d time.Duration) {
 			l.Write(int(l.due))
 			l.due -= float64(int(l.due))
 		}
-		for _, r := range w.readers {
-			r.position = max(r.position, min(r.position+r.Rate*tick.Seconds(), float64(w.Logs[r.topic].End())))
-			if r.Every > 0 && w.passed%r.Every == 0 {
-				r.commit()
-			}
+		for _, readers := range w.readers {
+			w.consume(readers)
 		}
 		if w.Tracker != nil && w.passed%w.Interval == 0 {
 			w.Tracker.Round(w.tb.Context())
 		}
+	}
+}
+
+// consume advances some readers by one tick.
+func (w *World) consume(readers []*Reader) {
+	var commits []string
+	for _, r := range readers {
+		r.position = max(r.position, min(r.position+r.Rate*tick.Seconds(), float64(w.Logs[r.topic].End())))
+		if r.Every > 0 && w.passed%r.Every == 0 {
+			commits = append(commits, r.commit())
+		}
+	}
+	if commits != nil {
+		w.Groups(0, commits...)
 	}
 }
 

@@ -64,11 +64,9 @@ func startAlertmanager(t testing.TB) string {
 	ports, err := realkafka.FreePorts(1)
 	require.NoError(t, err)
 	return alertmanager.Start(t, alertmanager.Config{
-		Address:       fmt.Sprintf("127.0.0.1:%d", ports[0]),
-		Log:           filepath.Join(t.TempDir(), "alertmanager.log"),
-		Receiver:      testbed.NewInbox(t, func(string, []byte) []any { return nil }).URL,
-		GroupBy:       []string{"alertname"},
-		GroupInterval: time.Minute,
+		Address:  fmt.Sprintf("127.0.0.1:%d", ports[0]),
+		Log:      filepath.Join(t.TempDir(), "alertmanager.log"),
+		Receiver: testbed.NewInbox(t, func(string, []byte) []any { return nil }).URL,
 	})
 }
 

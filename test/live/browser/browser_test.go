@@ -41,6 +41,9 @@ func play(t testing.TB, file, url string, next func()) {
 
 var pageURL = regexp.MustCompile(`http://127[0-9.:]+/`)
 
+// tokenURL matches the URL that kraftside ui prints.
+var tokenURL = regexp.MustCompile(`http://\S+token=\w+`)
+
 // serving runs a command until the test ends, and returns the web UI URL that it prints.
 func serving(t testing.TB, program string, args ...string) string {
 	return servingAt(t, pageURL, program, args...)
@@ -74,7 +77,7 @@ func TestSixGroups(t *testing.T) { play(t, "demo", sixGroups(t), nil) }
 func TestApplication(t *testing.T) {
 	program := kraftsidebin.Path(t)
 	recording := serving(t, program, "demo", "--http.listen", "127.0.0.1:0", "--admin.listen=")
-	withToken := servingAt(t, regexp.MustCompile(`http://\S+token=\w+`), program, "ui", "--server", recording, "--port", "0", "--no-browser")
+	withToken := servingAt(t, tokenURL, program, "ui", "--server", recording, "--port", "0", "--no-browser")
 	t.Setenv("TOKEN_URL", withToken)
 	t.Setenv("DEMO_URL", recording)
 	faults, err := os.ReadFile("../../../internal/cli/command/testdata/pods.zip") // its consumers join before they crash
@@ -105,7 +108,9 @@ func TestKafka(t *testing.T) {
 	config := "XDG_CONFIG_HOME=" + t.TempDir()
 	out, err := exec.Command("env", config, program, "target", "add", "prod", "--server", sidecar.HTTP).CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	play(t, "kafka", serving(t, "env", config, program, "ui", "--target", "prod", "--port", "0", "--no-browser"), func() {
+	withToken := servingAt(t, tokenURL, "env", config, program, "ui", "--target", "prod", "--port", "0", "--no-browser")
+	t.Setenv("TOKEN_URL", withToken)
+	play(t, "kafka", pageURL.FindString(withToken), func() {
 		grown, err := cluster.Admin().UpdatePartitions(ctx, 2, "orders")
 		require.NoError(t, err)
 		require.NoError(t, grown.Error())

@@ -87,7 +87,7 @@ func TestLastNight(t *testing.T) {
 	broken := time.Now()
 	t.Setenv("ALERT_URL", awaitLink("firing").(string))
 	require.NoError(t, cluster.StopBroker(2))
-	t.Setenv("OVERVIEW_URL", serving(t, program, "ui", "--all-targets", "--port", "0", "--no-browser"))
+	t.Setenv("OVERVIEW_URL", servingAt(t, tokenURL, program, "ui", "--all-targets", "--port", "0", "--no-browser"))
 	play(t, "night-during", page, nil)
 	assert.Regexp(t, `prod +critical +group payments: stalled; 1 broker down`, run("status --all-targets"))
 	dashboard.checkBroken(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups/record"
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -23,7 +24,7 @@ func (j *judge) report(m *mismatch, before *clusterBefore, group string) {
 	var b strings.Builder
 	command := func(name, input string) { fmt.Fprintf(&b, "\n%s\n%s----\n", name, input) }
 	fmt.Fprintf(&b, "# Kafka %s, seed %d, plan %d: %s\n# %s\n", j.Version(), j.seed, j.number, m.kind, strings.ReplaceAll(m.what, "\n", "\n# "))
-	_, records, _ := strings.Cut(before.Image.String(), "\n")
+	_, records, _ := strings.Cut(string(before.Image.AppendText(nil, wire.HideSecrets)), "\n")
 	command("metadata", records)
 	command("told", fmt.Sprintf("%s=%t\n", brokerconfig.AutoLeaderRebalance, j.leadersReturn))
 	if group != "" {

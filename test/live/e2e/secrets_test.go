@@ -17,6 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
+
+	"github.com/kraftside/kraftside/internal/protocol/wire"
 )
 
 const (
@@ -86,7 +88,7 @@ func (c *fixture) outputs(t *testing.T) map[string]string {
 	for _, path := range paths {
 		outputs[path] = string(get(t, c.all.Address(), path))
 	}
-	outputs["the text of the image"] = fmt.Sprint(c.all.View().Image)
+	outputs["the text of the image"] = string(c.all.View().Image.AppendText(nil, wire.HideSecrets))
 	return outputs
 }
 

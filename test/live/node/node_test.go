@@ -54,8 +54,7 @@ func TestNode(t *testing.T) {
 
 // firstBroker follows docs/kubernetes.md. The brokers have no requests, and stay BestEffort.
 func firstBroker(t *testing.T) {
-	must(t, "kubectl", "create", "secret", "generic", "kraftside-token", "--from-literal=token="+strings.Repeat("t", 32))
-	t.Log(must(t, "helm", "install", "kraftside", chart, "--set", "cluster=prod,peers.tokenSecret=kraftside-token",
+	t.Log(must(t, "helm", "install", "kraftside", chart, "--set", "cluster=prod",
 		"--set", "image.repository="+repository+",image.tag=old,resources.limits.memory=128Mi",
 		"--set", fmt.Sprint("ports.brokerLog=", brokerLogPort)))
 	require.Contains(t, kraftside(t, 0, "preflight", "--cluster", "prod", "--pull"), "BestEffort, unchanged")

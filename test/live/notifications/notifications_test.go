@@ -311,7 +311,7 @@ func (s *scenario) replayLogs() {
 	}
 	for _, r := range s.receivers() {
 		for _, m := range r.All() {
-			if m.receivedAt.After(began) && !s.isExpiry(r, m) {
+			if m.receivedAt.After(began) {
 				s.t.Errorf("%s received %s %s after the stores were wiped", r.name, m.status, m.alert)
 			}
 		}
@@ -351,21 +351,10 @@ func (s *scenario) expectResolved(a alert, repairedAt time.Time) {
 	}
 }
 
-// isExpiry reports whether m is the resolution that Alertmanager generates when the deployment's alert expires, ten
-// minutes after it was sent. Whether the test lasts that long depends on the machine.
-func (s *scenario) isExpiry(r *receiver, m message) bool {
-	fired := r.find(deploymentAlert, firing)
-	return r == s.alertmanager && m.alert == deploymentAlert && m.status == resolved &&
-		len(fired) > 0 && m.receivedAt.Sub(fired[0].receivedAt) > 9*time.Minute
-}
-
 func (s *scenario) checkCounts() {
 	for _, r := range s.receivers() {
 		counts, repeats := r.count()
 		testbed.Logf(s.t, "%s received %v, and %d repeats with the same ID", r.name, counts, repeats)
-		if ended := r.find(deploymentAlert, resolved); len(ended) == 1 && s.isExpiry(r, ended[0]) {
-			delete(counts, resolved+" "+deploymentAlert.String())
-		}
 		assert.Equal(s.t, wantCounts, counts, r.name)
 		for _, m := range r.All() {
 			if ended := r.find(m.alert, resolved); m.status == firing && len(ended) > 0 && m.receivedAt.After(ended[0].receivedAt) {

@@ -31,13 +31,10 @@ import (
 // one page and one resolution.
 func TestClusteredAlertmanagers(t *testing.T) {
 	pager, port, gossip := newReceiver(t, "pager", decodeAlertmanager), testbed.FreePort(t), testbed.FreePort(t)
-	// As in Alertmanager's defaults, the group interval exceeds the peer timeout. Otherwise, the second replica would
-	// still be holding the firing alert when the first notifies of the resolution, whatever the client does.
-	const groupInterval, peerTimeout = 7 * time.Second, "--cluster.peer-timeout=2s"
 	var replicas []string
 	for _, n := range []int{2, 3} { // on 127.0.0.1, FreePort holds the UDP port that gossip needs
 		replicas = append(replicas, startReplica(t, filepath.Join(t.TempDir(), "log"), pager.URL,
-			fmt.Sprintf("127.0.0.%d:%d", n, port), groupInterval, peerTimeout,
+			fmt.Sprintf("127.0.0.%d:%d", n, port),
 			fmt.Sprintf("--cluster.listen-address=127.0.0.%d:%d", n, gossip),
 			fmt.Sprintf("--cluster.advertise-address=127.0.0.%d:%d", n, gossip),
 			fmt.Sprintf("--cluster.peer=127.0.0.%d:%d", 5-n, gossip)))

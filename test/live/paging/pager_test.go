@@ -49,9 +49,14 @@ type pager struct {
 	active map[string]alert // the firing alerts, by fingerprint
 }
 
-// startPager starts an Alertmanager that groups alerts by name, so that a rule that fires for many partitions sends one
-// notification. Each request is also appended to a file in dir.
-func startPager(t *testing.T, dir, name string) *pager {
+// groupedByName is Alertmanager's configuration for Strimzi's rules. A rule that fires for many partitions sends one notification.
+const groupedByName = `
+route: {receiver: pager, group_by: [alertname], group_wait: 1s, group_interval: 1s}
+receivers: [{name: pager, webhook_configs: [{url: "https://pager.example.com/alerts", send_resolved: true}]}]
+`
+
+// startPager starts an Alertmanager with the given configuration. Each request is also appended to a file in dir.
+func startPager(t *testing.T, dir, name, config string) *pager {
 	p := &pager{name: name, active: map[string]alert{}}
 	prefix := filepath.Join(dir, strings.ToLower(name))
 	raw, err := os.Create(prefix + "-notifications.jsonl")
@@ -68,8 +73,7 @@ func startPager(t *testing.T, dir, name string) *pager {
 		return began
 	})
 	p.url = alertmanager.Start(t, alertmanager.Config{
-		Address: testbed.FreeAddress(t), Log: prefix + "-alertmanager.log", Receiver: p.began.URL,
-		GroupBy: []string{"alertname"}, GroupInterval: time.Second,
+		Address: testbed.FreeAddress(t), Log: prefix + "-alertmanager.log", Receiver: p.began.URL, File: config,
 	})
 	return p
 }

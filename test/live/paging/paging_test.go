@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/test/harness/alertmanager"
 	"github.com/kraftside/kraftside/test/harness/testbed"
 )
 
@@ -36,8 +37,8 @@ func TestPaging(t *testing.T) {
 
 	// Download first, so that it does not compete with Kafka for the CPU.
 	monitoring := installMonitoring(t)
-	b.kraftside = startPager(t, b.dir, "kraftside")
-	b.prometheus = startPager(t, b.dir, "Prometheus")
+	b.kraftside = startPager(t, b.dir, "kraftside", alertmanager.Documented(t))
+	b.prometheus = startPager(t, b.dir, "Prometheus", groupedByName)
 
 	b.cluster = startCluster(t, monitoring.agentOptions)
 	b.applications = startApplications(t, b.cluster)

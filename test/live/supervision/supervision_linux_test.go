@@ -1,6 +1,7 @@
 package supervision
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 
@@ -21,6 +23,7 @@ import (
 	"github.com/kraftside/kraftside/test/harness/launch"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
 	"github.com/kraftside/kraftside/test/harness/sampling"
+	"github.com/kraftside/kraftside/test/harness/testbed"
 	"github.com/kraftside/kraftside/test/replay/simquorum"
 )
 
@@ -186,7 +189,13 @@ func TestSnapshotFitsInMemory(t *testing.T) {
 
 // Killing the supervisor kills its child too, as an OOM kill does on cgroup v2.
 func TestIdleAfterUncleanStarts(t *testing.T) {
-	s := newSidecar(t, "")
+	webhook := testbed.NewInbox(t, func(_ string, body []byte) []string {
+		var m struct{ Status, Severity, Kind, Evidence string }
+		assert.NoError(t, json.Unmarshal(body, &m))
+		return []string{strings.TrimSpace(strings.Join([]string{m.Status, m.Severity, m.Kind, m.Evidence}, " "))}
+	})
+	s := newSidecar(t, "notify: {webhook: {url-file: webhook-url}}")
+	require.NoError(t, os.WriteFile(filepath.Join(s.dir, "webhook-url"), []byte(webhook.URL), 0o600))
 	for range 3 {
 		s.start()
 		s.awaitWorker()
@@ -200,10 +209,15 @@ func TestIdleAfterUncleanStarts(t *testing.T) {
 	}
 	s.start()
 	s.await("/readyz", "the instance is idle because its container was killed 3 times in a row")
+	await.True(t, "the alert", func() bool { return len(webhook.All()) > 0 })
 	s.stop()
 	s.start()
 	s.awaitWorker()
 	s.stop()
+	messages := webhook.All()
+	require.Len(t, messages, 2)
+	require.Contains(t, messages[0], "firing critical workerDown Its container was killed 3 times in a row")
+	require.Equal(t, "resolved critical workerDown", messages[1])
 }
 
 func TestHungWorkerDoesNotBlockShutdown(t *testing.T) {

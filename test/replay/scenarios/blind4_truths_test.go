@@ -136,7 +136,7 @@ func blind4ClusterTruths() map[string]score.Truth {
 	allCrash := slices.Concat(down, []string{"coordinatorUnavailable"})
 	fillsHeaps := func(fault string) score.Truth {
 		crashes := changed(halts(fault, []string{"producerIdStorm"}, allCrash...), recurs)
-		return ofCluster(also(crashes, "cause/outOfMemory", "coordinatorCannotWrite", "underMinIsr", "stuck", "aheadOfLog"))
+		return ofCluster(also(crashes, "brokersUnstable", "cause/outOfMemory", "coordinatorCannotWrite", "underMinIsr", "stuck", "aheadOfLog"))
 	}
 	return map[string]score.Truth{
 		"card-imports": spreadsFrom(score.Topic("card-imports"), score.Truth{

@@ -227,7 +227,7 @@ func (m *replay) config(network *simcluster.Network) *config.Config {
 	c := config.Default()
 	c.Network, c.Kafka.Bootstrap, c.Groups.Scope = network, network.Bootstrap(), config.ScopeAll
 	c.HTTP.Listen, c.HTTP.AllowAnonymous, c.Admin.Listen, c.Store.Dir = apiAddress, true, "", ""
-	if m.level != "offsetsTopic" || m.oneShot { // one mode shows the answers without the status topics
+	if m.level != "offsetsTopic" || m.oneShot { // one mode has to find the status topics
 		c.Connect.StatusTopics = m.recording.StatusTopics()
 	}
 	switch m.level {

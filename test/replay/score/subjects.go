@@ -36,7 +36,7 @@ func (n notification) subject() Subject {
 	switch {
 	case n.Group != "":
 		return groupSubject(n.Group)
-	case n.CurrentKind == "brokersDown": // it is labeled with its first broker
+	case n.CurrentKind == "brokersDown", n.CurrentKind == "brokersUnstable": // it is labeled with its first broker
 		return WholeCluster
 	case n.Broker != "":
 		return Subject{brokerKind, n.Broker}
@@ -251,7 +251,10 @@ func (j *judge) checkImpact() {
 	isListed := slices.ContainsFunc(j.aboutSubject.Findings, func(f finding) bool {
 		return f.AffectedGroups != nil && slices.Contains(f.AffectedGroups.Groups, j.Group)
 	})
-	if isListed != j.Ongoing {
+	// Between two failures of a fault that recurs, the group is not waiting.
+	recorded := state{Health: j.recording.HealthAt(j.answeredAt), subject: j.Subject}
+	isInRemission := j.Recurs && !recorded.hasUnavailablePartition()
+	if isListed && !j.Ongoing || !isListed && j.Ongoing && !isInRemission {
 		j.fail(wrongImpact, "the group is among the affected groups: %t", isListed)
 	}
 }

@@ -1,9 +1,8 @@
 # Sidecars for a Strimzi Kafka resource named "prod". They read the logs from the brokers' disks, so they need no Kafka
-# credentials. The sidecars share a token (see docs/kubernetes.md). These are the values after the rollout.
+# credentials. These are the values after the rollout.
 cluster: prod
 flavour: strimzi
 injection: {enabled: true}
-peers: {tokenSecret: kraftside-token}
 monitoring:
   podMonitor: {enabled: true}
   rules: {enabled: true}

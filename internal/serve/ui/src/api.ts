@@ -74,6 +74,7 @@ export interface Attention {
   warning?: number;
   explained?: number;
   groups: Array<GroupFinding>;
+  onsets?: Array<Cohort>;
 }
 
 export interface Baseline {
@@ -215,6 +216,16 @@ export interface Client {
   clientId: string;
   clientHost: string;
   rebalanceTimeoutMs?: number;
+}
+
+export interface Cohort {
+  from: string;
+  until: string;
+  isBound?: boolean;
+  groups: number;
+  critical?: number;
+  stalled?: number;
+  summary?: string;
 }
 
 export interface Comparison {
@@ -474,6 +485,7 @@ export interface GroupFinding {
   labels?: Record<string, string>;
   lagMessages?: number;
   lagIsGrowing?: boolean;
+  cohort?: Cohort;
   kind: string;
   subject?: Subject;
   explainedBy?: FindingID;
@@ -595,6 +607,12 @@ export interface Health {
   partial?: string;
 }
 
+export interface IgnoreRule {
+  kind: string;
+  match: string;
+  until?: string;
+}
+
 export interface Incident {
   id: string;
   group: string;
@@ -619,6 +637,8 @@ export interface Incident {
   impact: IncidentImpact;
   reconstructed?: boolean;
   alertKind?: string;
+  cohort?: Cohort;
+  abridged?: boolean;
 }
 
 export interface IncidentImpact {
@@ -1305,6 +1325,7 @@ export interface Status {
   nodeId: number | null;
   ready: boolean;
   reasons?: Array<Reason>;
+  noReceiver?: boolean;
   access?: Access;
   metadata: MetadataStatus;
   groups: GroupsStatus;
@@ -1318,6 +1339,7 @@ export interface Status {
   findings?: Array<Finding>;
   attention?: Attention;
   ignoredGroups?: Array<string>;
+  ignoreRules?: Array<IgnoreRule>;
   lag?: LagStatus;
   recentChanges: Array<RecentChange>;
   missing: Array<Missing>;

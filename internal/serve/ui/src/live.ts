@@ -4,7 +4,7 @@ import { createParser } from "eventsource-parser";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { isOverview } from "./address";
 import { utc } from "./preferences";
-import { needsToken, Refusal, request } from "./server";
+import { needsLocalToken, needsToken, Refusal, request } from "./server";
 
 export const listening = signal(false);
 const visible = signal(!document.hidden);
@@ -35,7 +35,7 @@ async function keepListening(stop: AbortSignal) {
 // Browsers allow six connections per server across all tabs, so a hidden tab releases its connection.
 effect(() => {
   const stop = new AbortController();
-  if (visible.value && !needsToken.value && !isOverview) void keepListening(stop.signal);
+  if (visible.value && !needsToken.value && !needsLocalToken.value && !isOverview) void keepListening(stop.signal);
   return () => stop.abort();
 });
 

@@ -1,14 +1,10 @@
 // Client for the routes with which `kraftside ui` reads the application's side, on the user's machine.
-import { signal } from "@preact/signals";
 import { amend, type Params, param, query, target } from "./address";
 import type * as api from "./api";
 import { utcOffset } from "./preferences";
-import { refusal } from "./server";
+import { fetchWithToken, localToken, needsLocalToken, refusal } from "./server";
 
 const storageKey = "kraftside.localToken";
-
-/** The token of the running `kraftside ui`. It is empty if a sidecar serves the web UI, or if it was opened without the token. */
-export const localToken = signal("");
 
 async function post<T>(path: string, secret: string, body?: Blob): Promise<T> {
   const response = await fetch(`/-/local/${path}`, { method: "POST", headers: { Authorization: `Bearer ${secret}` }, body });
@@ -24,9 +20,14 @@ export async function signIn() {
     const secret = given ?? localStorage.getItem(storageKey);
     if (!secret) return;
     localToken.value = await post<string>("token", secret);
+    needsLocalToken.value = false;
     localStorage.setItem(storageKey, localToken.value);
   } catch {} // the token is from an earlier run, or the browser stores nothing
 }
+
+// Pasting the printed URL into this tab changes only the fragment, and opening it in another tab changes the storage.
+addEventListener("hashchange", () => param("token") && signIn());
+addEventListener("storage", (e) => e.key === storageKey && signIn());
 
 const explain = (params: Params, body?: Blob) =>
   post<api.Document>(`explain${query({ ...params, target, utcOffset: utcOffset() })}`, localToken.peek(), body);
@@ -35,8 +36,8 @@ export const explainWithPods = (group: string) => explain({ group });
 
 /** The demo serves the answer with its recorded pods. Any other server has none. */
 export async function explainWithRecordedPods(group: string): Promise<api.Document | undefined> {
-  const response = await fetch(`-/recorded-pods${query({ group, utcOffset: utcOffset() })}`);
-  return response.ok ? response.json() : undefined;
+  const response = await fetchWithToken(`-/recorded-pods${query({ group, utcOffset: utcOffset() })}`).catch(() => undefined);
+  return response?.json();
 }
 
 export const explainWithLog = (group: string, log: Blob) => explain({ group, log: 1 }, log);

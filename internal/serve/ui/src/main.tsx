@@ -8,7 +8,7 @@ import { signIn } from "./local";
 import { Manual } from "./manual";
 import { Badge, NotCurrent, Title } from "./parts";
 import { dark, utc } from "./preferences";
-import { ask, needsToken, token } from "./server";
+import { ask, needsLocalToken, needsToken, token } from "./server";
 import { Broker } from "./views/broker";
 import { Cluster } from "./views/cluster";
 import { Clusters, Switcher } from "./views/clusters";
@@ -149,10 +149,20 @@ function TokenForm() {
   );
 }
 
-const App = () => (needsToken.value ? <TokenForm /> : <Page />);
+const Locked = () => (
+  <main>
+    <Title text="Open the URL that kraftside ui printed" />
+    <p>That URL contains a token, which keeps other users of this machine out. It changes whenever kraftside ui starts.</p>
+  </main>
+);
+
+function App() {
+  if (needsLocalToken.value) return <Locked />;
+  if (isOverview) return <Clusters />;
+  return needsToken.value ? <TokenForm /> : <Page />;
+}
 
 effect(() => {
   document.documentElement.style.colorScheme = dark.value ? "dark" : "light";
 });
-signIn();
-render(isOverview ? <Clusters /> : <App />, document.body);
+void signIn().then(() => render(<App />, document.body));

@@ -8,6 +8,13 @@ import { utcOffset } from "./preferences";
 export const token = signal("");
 export const needsToken = signal(false);
 
+/** The token of the running `kraftside ui`. It is empty if a sidecar serves the web UI, or if it was opened without the token. */
+export const localToken = signal("");
+/** Whether `kraftside ui` has refused a request, because this browser has not opened the URL with its token. */
+export const needsLocalToken = signal(false);
+
+const currentToken = () => localToken.peek() || token.peek();
+
 /** An error response from the server. */
 export class Refusal extends Error {
   constructor(
@@ -24,13 +31,19 @@ export async function refusal(response: Response): Promise<Refusal> {
   return new Refusal(response.status, said?.error?.message ?? `the server responded with status ${response.status}`, said?.error?.details);
 }
 
-export async function request(path: string, init: RequestInit = {}): Promise<Response> {
-  const sent = token.peek();
-  const response = await fetch(`v1/${path}`, { ...init, headers: sent ? { Authorization: `Bearer ${sent}` } : {} });
+/** Sends a request with the current token, and throws unless it succeeds. */
+export async function fetchWithToken(url: string, init: RequestInit = {}): Promise<Response> {
+  const sent = currentToken();
+  const response = await fetch(url, { ...init, headers: sent ? { Authorization: `Bearer ${sent}` } : {} });
   if (response.ok) return response;
-  if (response.status === 401 && sent === token.peek()) needsToken.value = true;
+  if (response.status === 401 && sent === currentToken()) {
+    const isLocal = response.headers.get("WWW-Authenticate")?.includes('realm="kraftside ui"');
+    (isLocal ? needsLocalToken : needsToken).value = true;
+  }
   throw await refusal(response);
 }
+
+export const request = (path: string, init?: RequestInit) => fetchWithToken(`v1/${path}`, init);
 
 const patience = 30_000;
 

@@ -1,18 +1,41 @@
-import { test } from "@playwright/test";
+import { type Page, test } from "@playwright/test";
 import { accessible, answer, expect, link, says } from "./common";
 
 const group = "#/group?id=billing";
 
-test("without the token, the web UI shows the command", async ({ page, request }) => {
+/** Opens the printed URL, as every user of kraftside ui must. */
+async function signIn(page: Page) {
+  await page.goto(process.env.TOKEN_URL ?? "");
+  await expect.poll(() => page.evaluate(() => localStorage.length)).toBe(1);
+}
+
+test("without the token, the web UI shows nothing until the printed URL is opened", async ({ page, context, request }) => {
   await page.goto(group);
+  await says(page, "Open the URL that kraftside ui printed");
+  await accessible(page);
+  expect((await request.post("-/local/explain?group=billing")).status()).toBe(401);
+  for (const path of ["v1/groups", "v1/events", "metrics", "-/recorded-pods?group=billing"])
+    expect((await request.get(path)).status()).toBe(401);
+
+  await signIn(await context.newPage());
+  await says(page, "Look at the pods");
+});
+
+test("the printed URL unlocks the tab that it is pasted into", async ({ page }) => {
+  await page.goto("");
+  await says(page, "Open the URL that kraftside ui printed");
+  await signIn(page);
+  await says(page, "billing");
+});
+
+test("an instance's own web UI shows the command for the pods", async ({ page }) => {
+  await page.goto(`${process.env.FAULTS_URL}/#/group?id=exits`);
   await says(page, "Inspect pods or a client log");
-  expect((await request.post("-/local/explain?group=billing")).status()).toBe(403);
 });
 
 test("the pods and a log deepen the answer, also in the tab that an alert opens", async ({ page, context }) => {
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
-  await page.goto(process.env.TOKEN_URL ?? "");
-  await expect.poll(() => page.evaluate(() => localStorage.length)).toBe(1);
+  await signIn(page);
   expect(page.url()).not.toContain("token");
 
   const tab = await context.newPage();
@@ -37,6 +60,7 @@ test("the pods and a log deepen the answer, also in the tab that an alert opens"
 
 test("on a phone, an alert's link shows the whole answer without scrolling", async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 844 });
+  await signIn(page);
   await page.goto("#/incidents");
   const incidents = page.locator("[data-column=Problem] a");
   await expect(incidents.first()).toBeVisible();
@@ -59,6 +83,7 @@ test("an incident's story has the members' departures, and the chart marks its o
 });
 
 test("deleting the topic of a stopped group destroys its messages", async ({ page }) => {
+  await signIn(page);
   await page.goto('#/whatif?plan=[{"kind":"deleteTopic","topic":"invoices"}]');
   await says(page, /Deleting topic invoices destroys unconsumed messages.*billing: 178 messages/);
   await accessible(page);

@@ -1,7 +1,7 @@
 import { accessible, card, expect, link, next, says, test, unfold } from "./common";
 
 test("a change and the rebalances it triggered appear without a reload, and every view shows the lag", async ({ page }) => {
-  await page.goto("");
+  await page.goto(process.env.TOKEN_URL ?? "");
   await expect(page.getByText("live", { exact: true })).toBeVisible();
   await expect(link(page, /^payments at/)).toBeVisible();
   await next();

@@ -21,7 +21,7 @@ tests:
       - alertname: KraftsideAbsent
         eval_time: 46m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod}
+          - exp_labels: {severity: critical, kafka_cluster: prod}
             exp_annotations:
               summary: Prometheus has no metrics from any kraftside instance of this cluster
               description: "No other kraftside alert can fire for this cluster. Run: kraftside status"

@@ -15,7 +15,7 @@ tests:
       - alertname: KraftsideBrokerDown
         eval_time: 15m
         exp_alerts:
-          - exp_labels: {severity: ticket, kafka_cluster: prod}
+          - exp_labels: {severity: warning, kafka_cluster: prod}
             exp_annotations:
               summary: 1 registered brokers are down
               description: "Restarting other brokers may be unsafe until these brokers are back. Run: kraftside status"

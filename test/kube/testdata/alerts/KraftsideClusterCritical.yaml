@@ -23,12 +23,12 @@ tests:
       - alertname: KraftsideClusterCritical
         eval_time: 2m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, kind: quorumLost}
+          - exp_labels: {severity: critical, kafka_cluster: prod, kind: quorumLost}
             exp_annotations:
               summary: The cluster has the critical finding quorumLost
               description: "Clients are affected, or soon will be. Run: kraftside status"
               runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideClusterCritical.md
-          - exp_labels: {severity: page, kafka_cluster: prod, broker: "2", kind: clientsCannotConnect}
+          - exp_labels: {severity: critical, kafka_cluster: prod, broker: "2", kind: clientsCannotConnect}
             exp_annotations:
               summary: Broker 2 has the critical finding clientsCannotConnect
               description: "Clients are affected, or soon will be. Run: kraftside status"

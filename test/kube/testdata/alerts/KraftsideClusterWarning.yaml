@@ -15,7 +15,7 @@ tests:
       - alertname: KraftsideClusterWarning
         eval_time: 15m
         exp_alerts:
-          - exp_labels: {severity: ticket, kafka_cluster: prod, broker: "3", kind: diskFilling}
+          - exp_labels: {severity: warning, kafka_cluster: prod, broker: "3", kind: diskFilling}
             exp_annotations:
               summary: Broker 3 has the warning diskFilling
               description: "The problem has lasted for 15 minutes. Run: kraftside status"

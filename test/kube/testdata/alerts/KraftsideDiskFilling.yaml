@@ -17,7 +17,7 @@ tests:
       - alertname: KraftsideDiskFilling
         eval_time: 2m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, broker: "3"}
+          - exp_labels: {severity: critical, kafka_cluster: prod, broker: "3"}
             exp_annotations:
               summary: The disk of broker 3 is full, or will be within an hour
               description: "A broker stops when a write fails. Run: kraftside status"

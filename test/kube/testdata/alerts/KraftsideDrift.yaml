@@ -19,7 +19,7 @@ tests:
       - alertname: KraftsideDrift
         eval_time: 15m
         exp_alerts:
-          - exp_labels: {severity: ticket, kafka_cluster: prod, type: consumer}
+          - exp_labels: {severity: warning, kafka_cluster: prod, type: consumer}
             exp_annotations:
               summary: 3 consumer groups have a hash that contradicts the metadata log
               description: "A broker and the metadata log disagree about topics or racks. Run: kraftside verify"

@@ -24,7 +24,7 @@ tests:
       - alertname: KraftsideGroupBehind
         eval_time: 10m
         exp_alerts:
-          - exp_labels: {severity: ticket, kafka_cluster: prod, group: payments}
+          - exp_labels: {severity: warning, kafka_cluster: prod, group: payments}
             exp_annotations:
               summary: Group payments is 10m 0s behind
               description: "This is the age of the oldest message that the group has not committed. Run: kraftside groups 'payments'"

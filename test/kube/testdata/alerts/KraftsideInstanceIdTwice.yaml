@@ -22,7 +22,7 @@ tests:
       - alertname: KraftsideInstanceIdTwice
         eval_time: 2m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, group: payments}
+          - exp_labels: {severity: critical, kafka_cluster: prod, group: payments}
             exp_annotations:
               summary: Static members of group payments have been replaced 27 times
               description: "Either two consumers share a group.instance.id, or one is in a crash loop. Run: kraftside explain 'payments'"

@@ -15,7 +15,7 @@ tests:
       - alertname: KraftsideInternalError
         eval_time: 11m
         exp_alerts:
-          - exp_labels: {severity: ticket, kafka_cluster: prod, instance: "10.0.0.1:9464", component: lag}
+          - exp_labels: {severity: warning, kafka_cluster: prod, instance: "10.0.0.1:9464", component: lag}
             exp_annotations:
               summary: The instance 10.0.0.1:9464 recovered from a panic in lag
               description: "Some results may be unavailable. Run: kraftside status"
@@ -33,7 +33,7 @@ tests:
       - alertname: KraftsideInternalError
         eval_time: 40m
         exp_alerts:
-          - exp_labels: {severity: ticket, kafka_cluster: prod, instance: "10.0.0.2:9464", component: groups}
+          - exp_labels: {severity: warning, kafka_cluster: prod, instance: "10.0.0.2:9464", component: groups}
             exp_annotations:
               summary: The instance 10.0.0.2:9464 recovered from a panic in groups
               description: "Some results may be unavailable. Run: kraftside status"

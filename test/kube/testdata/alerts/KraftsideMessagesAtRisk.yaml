@@ -24,7 +24,7 @@ tests:
       - alertname: KraftsideMessagesAtRisk
         eval_time: 10m
         exp_alerts:
-          - exp_labels: {severity: ticket, kafka_cluster: prod, group: payments}
+          - exp_labels: {severity: warning, kafka_cluster: prod, group: payments}
             exp_annotations:
               summary: Group payments may lose messages in 2h 0m 0s
               description: "Retention may delete messages that the group has not committed. Run: kraftside groups 'payments'"

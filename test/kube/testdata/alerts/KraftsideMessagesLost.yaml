@@ -20,7 +20,7 @@ tests:
       - alertname: KraftsideMessagesLost
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, group: payments}
+          - exp_labels: {severity: critical, kafka_cluster: prod, group: payments}
             exp_annotations:
               summary: Group payments had 1200 messages deleted before it committed them
               description: "Kafka deleted these messages before the group committed them. Run: kraftside groups 'payments'"

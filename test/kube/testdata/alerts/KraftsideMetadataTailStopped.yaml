@@ -23,12 +23,12 @@ tests:
       - alertname: KraftsideMetadataTailStopped
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, instance: "10.0.0.1:9464"}
+          - exp_labels: {severity: critical, kafka_cluster: prod, instance: "10.0.0.1:9464"}
             exp_annotations:
               summary: The instance 10.0.0.1:9464 is not receiving metadata updates
               description: "Its view of topics and brokers is outdated. Run: curl http://10.0.0.1:9464/readyz"
               runbook_url: https://github.com/kraftside/kraftside/blob/main/docs/runbooks/KraftsideMetadataTailStopped.md
-          - exp_labels: {severity: page, kafka_cluster: prod, instance: "10.0.0.2:9464"}
+          - exp_labels: {severity: critical, kafka_cluster: prod, instance: "10.0.0.2:9464"}
             exp_annotations:
               summary: The instance 10.0.0.2:9464 is not receiving metadata updates
               description: "Its view of topics and brokers is outdated. Run: curl http://10.0.0.2:9464/readyz"
@@ -46,7 +46,7 @@ tests:
       - alertname: KraftsideMetadataTailStopped
         eval_time: 15m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, instance: "10.0.0.2:9464"}
+          - exp_labels: {severity: critical, kafka_cluster: prod, instance: "10.0.0.2:9464"}
             exp_annotations:
               summary: The instance 10.0.0.2:9464 is not receiving metadata updates
               description: "Its view of topics and brokers is outdated. Run: curl http://10.0.0.2:9464/readyz"

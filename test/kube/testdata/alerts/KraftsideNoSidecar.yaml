@@ -29,7 +29,7 @@ tests:
       - alertname: KraftsideNoSidecar
         eval_time: 37m
         exp_alerts:
-          - exp_labels: {severity: page, cluster_id: MkU3}
+          - exp_labels: {severity: critical, cluster_id: MkU3}
             exp_annotations:
               summary: A broker of cluster MkU3 has no sidecar
               description: "No sidecar serves the groups that this broker coordinates. Run: kraftside status"
@@ -59,7 +59,7 @@ tests:
       - alertname: KraftsideNoSidecar
         eval_time: 46m
         exp_alerts:
-          - exp_labels: {severity: page, cluster_id: MkU3}
+          - exp_labels: {severity: critical, cluster_id: MkU3}
             exp_annotations:
               summary: A broker of cluster MkU3 has no sidecar
               description: "No sidecar serves the groups that this broker coordinates. Run: kraftside status"

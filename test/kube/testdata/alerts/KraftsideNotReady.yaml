@@ -30,7 +30,7 @@ tests:
       - alertname: KraftsideNotReady
         eval_time: 31m
         exp_alerts:
-          - exp_labels: {severity: ticket, kafka_cluster: prod, instance: "10.0.0.1:9464"}
+          - exp_labels: {severity: warning, kafka_cluster: prod, instance: "10.0.0.1:9464"}
             exp_annotations:
               summary: The instance 10.0.0.1:9464 is not ready
               description: "It may miss a problem, or send no notification for it. Run: curl http://10.0.0.1:9464/readyz"

@@ -19,7 +19,7 @@ tests:
       - alertname: KraftsidePartitionsLeaderless
         eval_time: 2m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod}
+          - exp_labels: {severity: critical, kafka_cluster: prod}
             exp_annotations:
               summary: 4 partitions have no leader
               description: "These partitions are offline, so produce and fetch requests fail. Run: kraftside status"

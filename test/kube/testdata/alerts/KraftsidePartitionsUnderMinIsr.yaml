@@ -19,7 +19,7 @@ tests:
       - alertname: KraftsidePartitionsUnderMinIsr
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod}
+          - exp_labels: {severity: critical, kafka_cluster: prod}
             exp_annotations:
               summary: 4 partitions are below min.insync.replicas
               description: "Producers with acks=all fail. Since Kafka 3.7, consumers receive no new records. On __consumer_offsets, groups cannot commit. Run: kraftside status"

@@ -26,7 +26,7 @@ tests:
       - alertname: KraftsideRebalanceStorm
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, group: payments}
+          - exp_labels: {severity: critical, kafka_cluster: prod, group: payments}
             exp_annotations:
               summary: Group payments has rebalanced 25 times in 15 minutes
               description: "The group is in a rebalance storm. Run: kraftside explain 'payments' --last 20"
@@ -44,7 +44,7 @@ tests:
       - alertname: KraftsideRebalanceStorm
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, group: "-a-b'; $(id) `id` <!here> @all [x](y)"}
+          - exp_labels: {severity: critical, kafka_cluster: prod, group: "-a-b'; $(id) `id` <!here> @all [x](y)"}
             exp_annotations:
               summary: |-
                 Group \u002Da-b\u0027; $(id) \u0060id\u0060 \u003C!here> \u0040all \u005Bx](y) has rebalanced 25 times in 15 minutes

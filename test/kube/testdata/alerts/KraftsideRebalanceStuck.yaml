@@ -24,7 +24,7 @@ tests:
       - alertname: KraftsideRebalanceStuck
         eval_time: 13m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, group: payments}
+          - exp_labels: {severity: critical, kafka_cluster: prod, group: payments}
             exp_annotations:
               summary: Group payments has been rebalancing for 13m 0s
               description: "Some members have not reached their target assignment. Run: kraftside explain 'payments'"

@@ -17,7 +17,7 @@ tests:
       - alertname: KraftsideTopicCritical
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, topic: payments, kind: topicSilent}
+          - exp_labels: {severity: critical, kafka_cluster: prod, topic: payments, kind: topicSilent}
             exp_annotations:
               summary: Topic payments has the critical finding topicSilent
               description: "Its messages have stopped. Run: kraftside explain --topic=payments"

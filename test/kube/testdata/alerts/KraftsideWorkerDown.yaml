@@ -15,7 +15,7 @@ tests:
       - alertname: KraftsideWorkerDown
         eval_time: 11m
         exp_alerts:
-          - exp_labels: {severity: page, kafka_cluster: prod, instance: "10.0.0.1:9464", cause: memory}
+          - exp_labels: {severity: critical, kafka_cluster: prod, instance: "10.0.0.1:9464", cause: memory}
             exp_annotations:
               summary: The instance 10.0.0.1:9464 is idle or keeps restarting (memory)
               description: "No other kraftside alert can fire for the groups that it serves. Run: curl http://10.0.0.1:9464/readyz"

@@ -36,6 +36,8 @@ spec:
       value: 853MiB
     - name: KRAFTSIDE_HTTP_LISTEN
       value: :9464
+    - name: KRAFTSIDE_HTTP_TOKEN_FILE
+      value: /etc/kraftside-secrets/ks-kraftside-peers/token
     - name: KRAFTSIDE_NODE_ID
       value: "1"
     image: registry.example.com/kraftside:0.7.0
@@ -66,6 +68,9 @@ spec:
     - mountPath: /etc/kraftside
       name: kraftside-config
       readOnly: true
+    - mountPath: /etc/kraftside-secrets/ks-kraftside-peers
+      name: kraftside-secret-0
+      readOnly: true
     - mountPath: /var/lib/kraftside
       name: kraftside-state
   securityContext:
@@ -78,6 +83,10 @@ spec:
       name: ks-kraftside
       optional: true
     name: kraftside-config
+  - name: kraftside-secret-0
+    secret:
+      optional: true
+      secretName: ks-kraftside-peers
   - emptyDir: {}
     name: kraftside-state
 status: {}

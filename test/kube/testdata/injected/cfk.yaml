@@ -32,6 +32,8 @@ spec:
       value: 320MiB
     - name: KRAFTSIDE_HTTP_LISTEN
       value: :9464
+    - name: KRAFTSIDE_HTTP_TOKEN_FILE
+      value: /etc/kraftside-secrets/ks-kraftside-peers/token
     - name: KRAFTSIDE_METADATA_DIR
       value: /mnt/data/data0/logs
     - name: KRAFTSIDE_OFFSETS_DIRS
@@ -63,6 +65,9 @@ spec:
     - mountPath: /etc/kraftside
       name: kraftside-config
       readOnly: true
+    - mountPath: /etc/kraftside-secrets/ks-kraftside-peers
+      name: kraftside-secret-0
+      readOnly: true
     - mountPath: /var/lib/kraftside
       name: kraftside-state
     - mountPath: /mnt/data/data0
@@ -80,6 +85,10 @@ spec:
       name: ks-kraftside
       optional: true
     name: kraftside-config
+  - name: kraftside-secret-0
+    secret:
+      optional: true
+      secretName: ks-kraftside-peers
   - emptyDir: {}
     name: kraftside-state
 status: {}

@@ -23,6 +23,8 @@ spec:
       value: 100MiB
     - name: KRAFTSIDE_HTTP_LISTEN
       value: :9464
+    - name: KRAFTSIDE_HTTP_TOKEN_FILE
+      value: /etc/kraftside-secrets/ks-kraftside-peers/token
     - name: KRAFTSIDE_METADATA_DIR
       value: /data
     - name: KRAFTSIDE_OFFSETS_DIRS
@@ -60,6 +62,9 @@ spec:
     - mountPath: /etc/kraftside
       name: kraftside-config
       readOnly: true
+    - mountPath: /etc/kraftside-secrets/ks-kraftside-peers
+      name: kraftside-secret-0
+      readOnly: true
     - mountPath: /var/lib/kraftside
       name: kraftside-state
     - mountPath: /data
@@ -73,6 +78,10 @@ spec:
       name: ks-kraftside
       optional: true
     name: kraftside-config
+  - name: kraftside-secret-0
+    secret:
+      optional: true
+      secretName: ks-kraftside-peers
   - emptyDir: {}
     name: kraftside-state
 status: {}

@@ -32,6 +32,8 @@ spec:
       value: 160MiB
     - name: KRAFTSIDE_HTTP_LISTEN
       value: :9464
+    - name: KRAFTSIDE_HTTP_TOKEN_FILE
+      value: /etc/kraftside-secrets/ks-kraftside-peers/token
     - name: KRAFTSIDE_METADATA_DIR
       value: /kafka-logs/kafka
     - name: KRAFTSIDE_OFFSETS_DIRS
@@ -64,6 +66,9 @@ spec:
     - mountPath: /etc/kraftside
       name: kraftside-config
       readOnly: true
+    - mountPath: /etc/kraftside-secrets/ks-kraftside-peers
+      name: kraftside-secret-0
+      readOnly: true
     - mountPath: /var/lib/kraftside
       name: kraftside-state
     - mountPath: /kafka-logs
@@ -77,6 +82,10 @@ spec:
       name: ks-kraftside
       optional: true
     name: kraftside-config
+  - name: kraftside-secret-0
+    secret:
+      optional: true
+      secretName: ks-kraftside-peers
   - emptyDir: {}
     name: kraftside-state
 status: {}

@@ -15,8 +15,6 @@ data:
     admin:
       listen: 127.0.0.1:9192
     cluster-name: prod
-    http:
-      token-file: /etc/kraftside-secrets/kraftside-token/token
     kafka:
       bootstrap:
       - localhost:9092

@@ -23,7 +23,7 @@ spec:
           expr: max by (kafka_cluster) (kraftside_partitions_unhealthy{lacks="leader"}) > 0
           for: 2m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsidePartitionsUnderMinIsr
           annotations:
@@ -34,7 +34,7 @@ spec:
           expr: max by (kafka_cluster) (kraftside_partitions_unhealthy{lacks="min_isr"}) > 0
           for: 5m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideBrokerDown
           annotations:
@@ -45,7 +45,7 @@ spec:
           expr: max by (kafka_cluster) (kraftside_brokers_down) > 0
           for: 15m
           labels:
-            severity: ticket
+            severity: warning
         -
           alert: KraftsideDiskFilling
           annotations:
@@ -56,7 +56,7 @@ spec:
             severity="critical"})
           for: 2m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideClusterCritical
           annotations:
@@ -69,7 +69,7 @@ spec:
               unless on (kafka_cluster) kraftside_partitions_unhealthy{lacks="min_isr"} > 0
           for: 2m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideClusterWarning
           annotations:
@@ -81,7 +81,7 @@ spec:
             severity="warning"})
           for: 15m
           labels:
-            severity: ticket
+            severity: warning
         -
           alert: KraftsideTopicCritical
           annotations:
@@ -92,7 +92,7 @@ spec:
           expr: max by (kafka_cluster, topic, kind) (kraftside_topic_finding{severity="critical"})
           for: 1m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideRebalanceStuck
           annotations:
@@ -110,7 +110,7 @@ spec:
               and on (kafka_cluster, group) kraftside_group_finding{kind="rebalanceWaiting"}
           for: 2m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideRebalanceStorm
           annotations:
@@ -128,7 +128,7 @@ spec:
               and on (kafka_cluster, group) kraftside_group_finding{kind="rebalanceStorm"}
           for: 5m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideInstanceIdTwice
           annotations:
@@ -146,7 +146,7 @@ spec:
               and on (kafka_cluster, group) kraftside_group_finding{kind="instanceIdConflict"}
           for: 2m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideGroupBehind
           annotations:
@@ -164,7 +164,7 @@ spec:
               and on (kafka_cluster, group) kraftside_group_finding{severity!="info"}
           for: 10m
           labels:
-            severity: ticket
+            severity: warning
         -
           alert: KraftsideMessagesAtRisk
           annotations:
@@ -182,7 +182,7 @@ spec:
               and on (kafka_cluster, group) kraftside_group_finding{kind=~"retentionRisk|messagesLost"}
           for: 10m
           labels:
-            severity: ticket
+            severity: warning
         -
           alert: KraftsideMessagesLost
           annotations:
@@ -200,7 +200,7 @@ spec:
               and on (kafka_cluster, group) kraftside_group_finding{kind="messagesLost", severity="critical"}
           for: 1m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideLagUnknown
           annotations:
@@ -224,7 +224,7 @@ spec:
               > count by (cluster_id) (kraftside_cluster_info{scope="local"})
           for: 15m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideAbsent
           annotations:
@@ -235,7 +235,7 @@ spec:
           expr: absent(kraftside_ready{kafka_cluster="prod"})
           for: 15m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideWorkerDown
           annotations:
@@ -248,7 +248,7 @@ spec:
             > 0
           for: 10m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideMetadataTailStopped
           annotations:
@@ -260,7 +260,7 @@ spec:
             by (kafka_cluster, instance) (kraftside_metadata_problem) > 0
           for: 5m
           labels:
-            severity: page
+            severity: critical
         -
           alert: KraftsideNotReady
           annotations:
@@ -274,7 +274,7 @@ spec:
                 or min_over_time(kraftside_metadata_lag_seconds[5m]) > 60 or min_over_time(kraftside_metadata_problem[5m]) > 0)
           for: 30m
           labels:
-            severity: ticket
+            severity: warning
         -
           alert: KraftsideDrift
           annotations:
@@ -286,7 +286,7 @@ spec:
           expr: sum by (kafka_cluster, type) (kraftside_group_verdicts{verdict="drift"}) > 0
           for: 15m
           labels:
-            severity: ticket
+            severity: warning
         -
           alert: KraftsideStale
           annotations:
@@ -323,4 +323,4 @@ spec:
             max by (kafka_cluster, instance, component) (increase(kraftside_panics_total[15m])) > 0
               or max by (kafka_cluster, instance, component) (kraftside_quarantined) > 0
           labels:
-            severity: ticket
+            severity: warning

@@ -20,5 +20,6 @@ func (r *Replay) WebOptions(version string) web.Options {
 		Commits:        r.Pipeline.AppendOffsets,
 		Lag:            func() *lag.Tracker { return r.Lag },
 		Now:            r.Now,
+		Access:         web.Access{AnyLocalUser: true}, // the recording is public
 	}
 }

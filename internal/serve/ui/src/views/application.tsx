@@ -3,7 +3,8 @@ import { useEffect, useState } from "preact/hooks";
 import { answerIn, Command } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { explainWithLog, explainWithPods, explainWithRecordedPods, localToken } from "../local";
+import { explainWithLog, explainWithPods, explainWithRecordedPods } from "../local";
+import { localToken } from "../server";
 import { clock, shellWord, shown } from "../words";
 
 /** An answer that includes the application's side. It is not refreshed, so it says when it was given. */

@@ -3,6 +3,7 @@ import { overviewPath, target, targetPath } from "../address";
 import { stateLabel } from "../answer";
 import { useAnswer } from "../live";
 import { Badge, severityTone, Title, type Tone } from "../parts";
+import { fetchWithToken } from "../server";
 import { Table } from "../table";
 import { shown } from "../words";
 
@@ -13,7 +14,7 @@ interface Cluster {
   summary: string;
 }
 
-const load = async (): Promise<Cluster[]> => (await (await fetch(`${overviewPath}v1/targets`)).json()).clusters;
+const load = async (): Promise<Cluster[]> => (await (await fetchWithToken(`${overviewPath}v1/targets`)).json()).clusters;
 
 const tones: Record<string, Tone> = { unreachable: "bad", unknown: "warn" };
 

@@ -129,6 +129,7 @@ export const IncidentTable = (p: { incidents: api.Incident[]; subjectColumn?: st
       Problem: (i) => (
         <>
           <a href={incidentHref(i)}>{problemOf(i)}</a>
+          {i.cohort ? <small>with at least {count(i.cohort.groups - 1, "other group")}</small> : null}
           {i.impact.groups ? <small>affecting {count(i.impact.groups, "group")}</small> : null}
           <small class="phone">
             {[dated(i.start).slice(5, 16), lasted(i), i.ongoing ? "ongoing" : hasEnded(i) && i.outcome].filter(Boolean).join(" · ")}

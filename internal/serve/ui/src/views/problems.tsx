@@ -19,7 +19,8 @@ const sharesCause = (a: api.GroupFinding, b: api.GroupFinding) =>
   Boolean(a.differential?.sharedId) && a.differential?.sharedId === b.differential?.sharedId;
 
 /** Reports whether two groups have the same cause or the same diagnosis, so that one answer stands for both. */
-const isAlike = (a: api.GroupFinding, b: api.GroupFinding) => sharesCause(a, b) || diagnosisOf(a) === diagnosisOf(b);
+const isAlike = (a: api.GroupFinding, b: api.GroupFinding) =>
+  a === b || (!a.cohort && !b.cohort && (sharesCause(a, b) || diagnosisOf(a) === diagnosisOf(b)));
 
 /** A finding without a differential diagnosis has its reason only in its text, so it resembles no other. */
 const diagnosisOf = ({ group, kind, severity, place, differential: d }: api.GroupFinding) =>
@@ -122,6 +123,7 @@ function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; 
         </div>
       </div>
       <div class="stack">
+        {f.cohort && <p class="sentence">{shown(`${f.cohort.summary} For example:`)}</p>}
         <p class="sentence">{shown(answer?.headline ?? `${f.summary}.`)}</p>
         <Reasons parts={answer?.parts} affected={{ groups, more: f.affectedGroups?.more }} />
       </div>
@@ -165,6 +167,7 @@ function Problem({ finding: f, status, summary, alike }: GroupProblem) {
         )}
       </div>
       <div class="stack">
+        {f.cohort && <p class="sentence">{shown(`${f.cohort.summary} For example:`)}</p>}
         <p class="sentence">{shown(answer?.headline ?? `${f.summary}.`)}</p>
         <Reasons parts={parts} affected={{ groups: victims }} />
         {alike.length > 0 && !victims.length && (

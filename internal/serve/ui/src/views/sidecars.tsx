@@ -86,7 +86,7 @@ const Who = (s: api.Status) => (
   />
 );
 
-function Asked({ metadata: m, groups, store, lag, notCurrent }: api.Status) {
+function Asked({ metadata: m, groups, store, lag, notCurrent, noReceiver }: api.Status) {
   const unreadable = notCurrent?.some((n) => n.log === "offsets" || groups.source === "dir");
   const behind = groups.partitions.reduce((sum, p) => sum + Math.max(0, (p.endOffset ?? 0) - 1 - (p.offset ?? -1)), 0);
   return (
@@ -118,6 +118,12 @@ function Asked({ metadata: m, groups, store, lag, notCurrent }: api.Status) {
                 ? "not current"
                 : "known"}
         </dd>
+        {noReceiver && (
+          <>
+            <dt>alerts</dt>
+            <dd>no receiver is configured, so nobody is paged</dd>
+          </>
+        )}
         <dt>web UI</dt>
         <dd>
           <a href="licences.txt">third-party licenses</a>

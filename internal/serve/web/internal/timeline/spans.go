@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/merge"
+	"github.com/kraftside/kraftside/internal/facts/cohort"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -18,13 +19,19 @@ import (
 const maxIncidents, maxOutages = 500, 500
 
 func (b *builder) addIncidents(v *pipeline.View) {
+	numAbridged := 0
 	for _, record := range v.Incidents.OfGroups() {
 		b.FirstAt = earlier(b.FirstAt, new(api.Time(record.Start)))
 		if !b.q.Selects(record.Group) {
 			continue
 		}
 		if i := convert.Incident(record, time.UnixMilli(b.q.Now)); i.Overlaps(api.Time(b.q.Since), api.Time(b.q.Until)) {
-			b.Incidents = append(b.Incidents, i)
+			if record.IsAbridged {
+				numAbridged++
+			}
+			if !record.IsAbridged || numAbridged <= cohort.MinGroups { // one large outage must not displace all other incidents
+				b.Incidents = append(b.Incidents, i)
+			}
 		}
 	}
 }

@@ -1,0 +1,16 @@
+package config
+
+import "github.com/kraftside/kraftside/internal/config/grouprules"
+
+// Brokers holds the rules for brokers.
+type Brokers struct {
+	Rules []grouprules.Rule
+	// RulesFile is not a setting. It is like Groups.RulesFile.
+	RulesFile string
+}
+
+func (b *Brokers) settings() []setting {
+	return []setting{
+		{"rules", &ruleList{&b.Rules, brokerRules}, "brokers to ignore during planned work, with the keys match, ignore and until"},
+	}
+}

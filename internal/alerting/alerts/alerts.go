@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -87,7 +88,8 @@ type Observation struct {
 	clusterProblems          map[notify.Key]diagnose.Severity
 	seesAllProblems          bool
 	hasUnavailablePartitions bool
-	isReporter               *bool // see reportsCluster
+	plannedWork              map[subject.Subject]bool // the subjects whose alerts brokers.rules has suppressed
+	isReporter               *bool                    // see reportsCluster
 }
 
 // groupProblem identifies the findings of a group that have the same problem.

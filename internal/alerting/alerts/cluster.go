@@ -26,6 +26,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 	observations, isComplete := o.checker.ObserveCluster()
 	o.seesAllProblems = isComplete
 	o.clusterProblems = make(map[notify.Key]diagnose.Severity)
+	o.plannedWork = make(map[subject.Subject]bool)
 	hasOutage := false
 	for n := range observations {
 		d := &observations[n]
@@ -41,7 +42,12 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 			isWanted := alerting.IsAlwaysSent || o.isSevereEnough(s.Severity)
 			isRepeated := a.Kind == underMinISR && slices.ContainsFunc(all, func(other notify.Alert) bool { return other.Kind == a.Kind })
 			isWithheld := o.mayBeRepaired(&a) && !stopsGroupsWhileUp(s)
-			if isWanted && s.ExplainedBy == nil && !isRepeated && !isWithheld && !o.isPlannedWork(d, s, observations) {
+			if !isWanted || s.ExplainedBy != nil || isRepeated || isWithheld {
+				continue
+			}
+			if o.isPlannedWork(d, s, observations) {
+				o.plannedWork[d.Subject] = true
+			} else {
 				all = append(all, a)
 			}
 		}

@@ -72,7 +72,7 @@ func (o *Observation) groupAlerts(g *pipeline.Group, d *incident.Observation) (a
 		case firingKind == "" && s.Until > 0 && timeOf(s.Until).Add(o.Config.For).Before(o.Started):
 			o.note(d, isRelated, because(api.NotificationIgnored, "the event is older than kraftside's notification state"))
 		case s.ExplainedBy != nil:
-			o.note(d, isRelated, because(api.NotificationHeld, "it is an effect of the problem with "+subject.FromAPI(&s.ExplainedBy.Subject).String()+", which has its own alert"))
+			o.note(d, isRelated, o.effectNotice(subject.FromAPI(&s.ExplainedBy.Subject)))
 		case mayRecover && o.mutes(cmp.Or(s.Since, firstSeen), !hasStopped):
 			o.note(d, isRelated, because(api.NotificationHeld, "it began during a broker outage, from which the group may still recover"))
 		default:

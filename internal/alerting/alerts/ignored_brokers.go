@@ -4,17 +4,19 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/diagnose/cluster"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // isPlannedWork reports whether a finding of d concerns only brokers that brokers.rules ignores. The findings that it explains have no
-// alerts of their own, so the same must hold for them.
+// alerts of their own, so the same must hold for them. An unreachable cluster is never planned, because it hides every other failure.
 func (o *Observation) isPlannedWork(d *incident.Observation, s *incident.Symptom, all []incident.Observation) bool {
 	isWatched := func(id kafka.NodeID) bool { return !o.GroupRules().IgnoresBroker(id) }
-	if len(s.Brokers) == 0 || slices.ContainsFunc(s.Brokers, isWatched) {
+	if s.Kind == string(cluster.ClusterUnreachable) || len(s.Brokers) == 0 || slices.ContainsFunc(s.Brokers, isWatched) {
 		return false
 	}
 	for n := range all {
@@ -27,6 +29,15 @@ func (o *Observation) isPlannedWork(d *incident.Observation, s *incident.Symptom
 		}
 	}
 	return s.Severity != string(diagnose.Critical) || !o.sharesPartitionWithFailure(s.Brokers, isWatched)
+}
+
+// effectNotice says why a group's problem has no alert, given the subject of the finding that explains it.
+func (o *Observation) effectNotice(cause subject.Subject) notice {
+	effect := "it is an effect of the problem with " + cause.String()
+	if o.plannedWork[cause] {
+		return because(api.NotificationIgnored, effect+", and brokers.rules ignores that problem")
+	}
+	return because(api.NotificationHeld, effect+", which has its own alert")
 }
 
 // sharesPartitionWithFailure reports whether a partition lacks both one of some brokers and a broker that is watched. Its outage

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/config/grouprules"
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/metadatalog"
 )
 
 // ignoreBroker applies a rule about brokers as it is in effect now.
@@ -58,4 +60,16 @@ func TestIgnoredBrokerHidesNoOtherBroker(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestIgnoredBrokersHideNoUnreachableCluster(t *testing.T) {
+	simulate(t, func(w *world) {
+		contact := w.withReadings()
+		w.ignoreBroker("1|2", time.Now().Add(time.Hour))
+		w.watch(time.Minute)
+		w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
+		contact(&readings.Contact{State: readings.Refuses, HasWorked: true, Since: time.Now().UnixMilli()})
+		w.watch(time.Minute)
+		assert.Equal(t, []string{"clusterUnreachable critical"}, w.active())
+	})
 }

@@ -46,7 +46,10 @@ func (o *Observation) findNaming(candidates []*notify.Alert, a *notify.Alert) *n
 			beganEarlier := a.Since.UnixMilli() < by.Since.UnixMilli()-fencingDelay
 			return isStillBlocked && !beganEarlier
 		}
-		return by.Class == notify.Finding && audienceOf(by.Cluster, by.Labels) == audienceOf(a.Cluster, a.Labels)
+		// With the same cause, a problem that is older by more than notify.for would have been sent first.
+		beganEarlier := a.Since.Before(by.Since.Add(-max(o.Config.For, time.Minute)))
+		isSameTeam := audienceOf(by.Cluster, by.Labels) == audienceOf(a.Cluster, a.Labels)
+		return by.Class == notify.Finding && isSameTeam && !beganEarlier
 	})
 	if at < 0 {
 		return nil

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -51,6 +52,7 @@ func TestWhichNamingAlertStandsForAGroup(t *testing.T) {
 	}{
 		"the problem that was named":  {ofGroup, func(_, _ *notify.Alert) {}, true},
 		"a later problem":             {ofGroup, func(_, a *notify.Alert) { a.Since = ago(5) }, false},
+		"an older problem":            {ofGroup, func(_, a *notify.Alert) { a.Since = ago(60) }, false},
 		"another team":                {ofGroup, func(_, a *notify.Alert) { a.Labels = map[string]string{"team": "search"} }, false},
 		"named by a warning":          {ofGroup, func(by, _ *notify.Alert) { by.Severity = "warning" }, false},
 		"lost messages":               {ofGroup, func(_, a *notify.Alert) { a.Kind = "messagesLost" }, false},
@@ -60,7 +62,7 @@ func TestWhichNamingAlertStandsForAGroup(t *testing.T) {
 	} {
 		a := notify.Alert{Class: notify.Finding, Group: "g", Kind: "stuck", Severity: "critical", Since: ago(15)}
 		c.change(&c.by, &a)
-		found := (&Observation{now: now}).findNaming([]*notify.Alert{&c.by}, &a)
+		found := (&Observation{Rules: &Rules{Config: &config.Default().Notify}, now: now}).findNaming([]*notify.Alert{&c.by}, &a)
 		require.Equal(t, c.want, found != nil, name)
 	}
 }

@@ -60,7 +60,7 @@ func (d *diagnosis) checkBrokersUnstable() {
 }
 
 // crashesInTurn returns the brokers that have crashed separately, but were then down together for long enough to be sent as an outage.
-// since is when that first happened, and latest is when one of them last went down or returned.
+// since is when that first happened, and latest is when one of them last failed or returned from a failure.
 func (s *State) crashesInTurn() (brokers []kafka.NodeID, since, latest int64) {
 	var crashes []engine.BrokerStop
 	for _, id := range slices.Sorted(maps.Keys(s.Episodes)) {
@@ -79,8 +79,11 @@ func (s *State) crashesInTurn() (brokers []kafka.NodeID, since, latest int64) {
 	}
 	brokers = engine.Distinct(brokers, func(id kafka.NodeID) kafka.NodeID { return id })
 	for _, id := range brokers {
-		last := s.Episodes[id].last()
-		latest = max(latest, last.At, last.Back)
+		for _, stop := range s.Episodes[id] {
+			if !stop.IsControlled { // a planned restart is no relapse
+				latest = max(latest, stop.At, stop.Back)
+			}
+		}
 	}
 	return brokers, since, latest
 }

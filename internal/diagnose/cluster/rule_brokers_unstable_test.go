@@ -25,9 +25,16 @@ func TestBrokersUnstable(t *testing.T) {
 	crash, shutDown := (*clustertest.Cluster).Crash, (*clustertest.Cluster).ShutDown
 	inTurn := outage(crash, 30*time.Second)
 	clustertest.CheckRule(t, "brokersUnstable", clustertest.Cases{
-		"they crashed in turn":        {inTurn, []string{"critical brokersUnstable: the cluster"}},
-		"they crashed together":       {outage(crash, time.Second), nil},
-		"they were shut down":         {outage(shutDown, 30*time.Second), nil},
+		"they crashed in turn":  {inTurn, []string{"critical brokersUnstable: the cluster"}},
+		"they crashed together": {outage(crash, time.Second), nil},
+		"they were shut down":   {outage(shutDown, 30*time.Second), nil},
+		"one is restarted after 6 minutes": {func(c *clustertest.Cluster) {
+			inTurn(c)
+			c.Pass(time.Minute)
+			c.ShutDown(1)
+			c.Restart(1)
+			c.Rejoin(1)
+		}, nil},
 		"they have run for 6 minutes": {func(c *clustertest.Cluster) { inTurn(c); c.Pass(time.Minute) }, nil},
 	})
 }

@@ -149,7 +149,9 @@ func (c *Client) post(
 }
 
 // isClosed reports whether a connection ended without a response, as a forwarded port does if nothing listens in the pod.
-func isClosed(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) }
+func isClosed(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe) || errors.Is(err, syscall.ECONNRESET)
+}
 
 func (c *Client) once(ctx context.Context, s *server, target string, sent []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)

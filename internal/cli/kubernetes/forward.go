@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"sync"
@@ -32,19 +31,17 @@ const (
 // discardKlog stops client-go from logging every connection that a browser drops.
 var discardKlog = sync.OnceFunc(func() { klog.SetLogger(logr.Discard()) })
 
-// Forwarder connects to a ready sidecar through a forwarded port. If that pod terminates, as every pod does in a
-// rolling restart, it switches to another.
+// Forwarder connects to a ready sidecar through the API server's port forwarding. If that pod terminates, as every pod does in a
+// rolling restart, it switches to another. It opens no local port, through which other users would reach the sidecar as trusted clients.
 type Forwarder struct {
 	c       *Cluster
 	cluster string
 	life    context.Context
 
-	mu    sync.Mutex
-	local string          // local address of the forwarded port
-	ended <-chan struct{} // closed when forwarding stops
-	end   func(error)     // stops forwarding
-	tried int             // number of pods tried, used to rotate through them
-	ready int             // number of ready sidecars when forwarding started
+	mu     sync.Mutex
+	tunnel *tunnel
+	tried  int // number of pods tried, used to rotate through them
+	ready  int // number of ready sidecars when forwarding started
 }
 
 // Forward forwards a port to one of a Kafka cluster's sidecars, until ctx is done.
@@ -55,17 +52,17 @@ func (c *Cluster) Forward(ctx context.Context, cluster string) (*Forwarder, erro
 }
 
 // Dial connects to the sidecar, ignoring the address. It is safe for concurrent use.
-func (f *Forwarder) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
+func (f *Forwarder) Dial(_ context.Context, _, _ string) (net.Conn, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	select {
-	case <-f.ended:
+	case <-f.tunnel.CloseChan():
 		if err := f.start(); err != nil {
 			return nil, err
 		}
 	default:
 	}
-	return new(net.Dialer).DialContext(ctx, "tcp", f.local)
+	return f.tunnel.dial()
 }
 
 // Next makes Dial connect to another pod. It returns false once every pod has been tried. The kubelet reports an idle
@@ -76,7 +73,7 @@ func (f *Forwarder) Next() bool {
 	if f.tried >= f.ready {
 		return false
 	}
-	f.end(net.ErrClosed)
+	_ = f.tunnel.Close() // nothing is being sent
 	return true
 }
 
@@ -97,31 +94,40 @@ func (f *Forwarder) start() error {
 }
 
 func (f *Forwarder) startTo(e endpoint) error {
-	ctx, end := context.WithCancelCause(f.life)
-	late := time.AfterFunc(forwardTimeout, func() {
-		end(fmt.Errorf("no response within %s", humanize.Duration(forwardTimeout)))
-	})
-	defer late.Stop()
-	forwarder, err := f.c.forwarder(e, ctx.Done())
+	dialer, err := f.c.forwardDialer(e)
 	if err != nil {
-		end(err)
 		return err
 	}
-	go func() { end(cmp.Or(forwarder.ForwardPorts(), net.ErrClosed)) }()
+	// The dialer takes no context, so a late connection is closed when it arrives.
+	ctx, cancel := context.WithTimeoutCause(f.life, forwardTimeout, fmt.Errorf("no response within %s", humanize.Duration(forwardTimeout)))
+	defer cancel()
+	opened, failed := make(chan httpstream.Connection), make(chan error, 1)
+	go func() {
+		conn, _, err := dialer.Dial(portforward.PortForwardProtocolV1Name)
+		if err != nil {
+			failed <- err
+			return
+		}
+		select {
+		case opened <- conn:
+		case <-ctx.Done():
+			_ = conn.Close() // it was never used
+		}
+	}()
 	select {
+	case conn := <-opened:
+		context.AfterFunc(f.life, func() { _ = conn.Close() })
+		f.tunnel = &tunnel{Connection: conn, port: e.port}
+		return nil
+	case err := <-failed:
+		return err
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-forwarder.Ready:
 	}
-	ports, err := forwarder.GetPorts()
-	if err == nil {
-		f.local, f.ended, f.end = fmt.Sprint("127.0.0.1:", ports[0].Local), ctx.Done(), end
-	}
-	return err
 }
 
-// forwarder returns a port forwarder that uses WebSocket and falls back to SPDY, as kubectl does.
-func (c *Cluster) forwarder(e endpoint, stop <-chan struct{}) (*portforward.PortForwarder, error) {
+// forwardDialer returns a dialer that uses WebSocket and falls back to SPDY, as kubectl does.
+func (c *Cluster) forwardDialer(e endpoint) (httpstream.Dialer, error) {
 	server, _, err := rest.DefaultServerUrlFor(c.config)
 	if err != nil {
 		return nil, err
@@ -136,9 +142,7 @@ func (c *Cluster) forwarder(e endpoint, stop <-chan struct{}) (*portforward.Port
 	if err != nil {
 		return nil, err
 	}
-	dialer := portforward.NewFallbackDialerForStreaming(websocket,
+	return portforward.NewFallbackDialerForStreaming(websocket,
 		spdy.NewDialerForStreaming(upgrader, &http.Client{Transport: transport}, http.MethodPost, url),
-		func(err error) bool { return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err) })
-	return portforward.NewOnAddressesForStreaming(dialer, []string{"127.0.0.1"}, []string{fmt.Sprint(":", e.port)},
-		stop, make(chan struct{}), io.Discard, io.Discard)
+		func(err error) bool { return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err) }), nil
 }

@@ -79,7 +79,7 @@ func TestForward(t *testing.T) {
 		require.Equal(t, want, string(got))
 		require.NoError(t, conn.Close())
 		require.NoError(t, (<-tunnels).Close())
-		<-f.ended
+		<-f.tunnel.CloseChan()
 	}
 }
 

@@ -83,8 +83,8 @@ func (t *tokenTransport) securedWith(token string) *http.Transport {
 	return t.secured
 }
 
-// dial connects with key if the server has the same token, and otherwise without credentials. The server then either needs
-// none, or explains its refusal.
+// dial connects with key if the server has the same token. If the server responds that it does not, dial connects without
+// credentials, and the server either needs none or explains its refusal.
 func (t *tokenTransport) dial(ctx context.Context, network, address string, key *tokentls.Key) (net.Conn, error) {
 	conn, err := t.direct.DialContext(ctx, network, address)
 	if err != nil {
@@ -92,10 +92,11 @@ func (t *tokenTransport) dial(ctx context.Context, network, address string, key 
 	}
 	handshake, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	if secured, err := key.Client(handshake, conn); err == nil {
-		return secured, nil
+	secured, err := key.Client(handshake, conn)
+	if errors.Is(err, tokentls.ErrOtherToken) || errors.Is(err, tokentls.ErrUnsupported) {
+		return t.direct.DialContext(ctx, network, address)
 	}
-	return t.direct.DialContext(ctx, network, address)
+	return secured, err
 }
 
 // tokenAdvice says what to do after server s has demanded a token.

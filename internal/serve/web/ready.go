@@ -107,6 +107,7 @@ func (s *Server) requireMetadata(v *pipeline.View) error {
 }
 
 // unreadableGroupWarnings reports the groups with records from a newer Kafka version: first the polled ones, and then the rest.
+// It names no group, because /readyz needs no authentication.
 func unreadableGroupWarnings(v *pipeline.View) (all []api.Reason) {
 	var polled, unpolled []*pipeline.Group
 	for i := range v.Partitions {
@@ -123,7 +124,7 @@ func unreadableGroupWarnings(v *pipeline.View) (all []api.Reason) {
 			first := &list[0].StandIn
 			why := strings.TrimSuffix(first.Reason+"; "+first.Problem, "; ")
 			all = append(all, api.Reason{
-				What: fmt.Sprintf(format+" (%s: %s)", humanize.Count(len(list), "group"), humanize.Name(list[0].ID), why), Do: "upgrade kraftside",
+				What: fmt.Sprintf(format+" (%s)", humanize.Count(len(list), "group"), why), Do: "upgrade kraftside",
 			})
 		}
 	}

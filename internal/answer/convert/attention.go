@@ -54,8 +54,7 @@ func leadingProblem(v *pipeline.View, checker *diagnose.Checker, g *pipeline.Gro
 		return one, false
 	}
 	one = api.GroupFinding{Group: g.ID, Finding: newFinding(&found[0])}
-	omitDetails(&one.Finding)
-	omitCandidates(&one.Finding)
+	abridge(&one.Finding, false)
 	if l := checker.Lag(g); l != nil {
 		one.LagMessages = max(l.Messages, 0)
 		one.LagIsGrowing = !l.Dormant && slices.ContainsFunc(l.Partitions, isGrowing)

@@ -24,12 +24,10 @@ func newDifferential(r *rootcause.Result) *api.Differential {
 	return d
 }
 
-// omitDetails removes what only the answer about a single subject shows.
-func omitDetails(f *api.Finding) { f.Parts, f.Comparison = nil, nil }
-
-// omitCandidates removes the verdicts on the possible causes, which are most of a finding's size.
-func omitCandidates(f *api.Finding) {
-	if f.Differential != nil {
+// abridge removes what only the answer about a single subject shows. The verdicts on the possible causes are most of a finding's size.
+func abridge(f *api.Finding, keepsCandidates bool) {
+	f.Parts, f.Comparison = nil, nil
+	if f.Differential != nil && !keepsCandidates {
 		f.Differential.Candidates = nil
 	}
 }

@@ -37,15 +37,11 @@ func Diagnosis(r diagnose.Report) *api.Diagnosis {
 func BriefDiagnosis(r diagnose.Report, keepsCandidates bool) *api.Diagnosis {
 	d := Diagnosis(r)
 	for i := range d.Findings {
-		omitDetails(&d.Findings[i])
-		if !keepsCandidates {
-			omitCandidates(&d.Findings[i])
-		}
+		abridge(&d.Findings[i], keepsCandidates)
 		d.Findings[i].Exception = ""
 	}
 	for i := range d.Related {
-		omitDetails(&d.Related[i].Finding)
-		omitCandidates(&d.Related[i].Finding)
+		abridge(&d.Related[i].Finding, false)
 		d.Related[i].AffectedGroups = nil
 	}
 	return d

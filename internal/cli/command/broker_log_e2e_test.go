@@ -74,8 +74,11 @@ func loggingOptions(t *testing.T, version string, port int) []string {
 	require.NoError(t, err)
 	layouts, err := os.ReadFile(brokerLogRecordings + "/layouts.properties")
 	require.NoError(t, err)
+	if properties = string(layouts) + properties; version > "4" {
+		properties = jvm.WithoutLog4j1(properties)
+	}
 	file := filepath.Join(t.TempDir(), "log4j.properties")
-	require.NoError(t, os.WriteFile(file, append(layouts, properties...), 0o644))
+	require.NoError(t, os.WriteFile(file, []byte(properties), 0o644))
 	options := []string{"-Duser.timezone=" + brokerZone.String(), "-Dlog4j2.configurationFile=" + file}
 	if version > "4" {
 		return options

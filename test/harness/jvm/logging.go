@@ -12,7 +12,7 @@ import (
 var documentedProperty = regexp.MustCompile(`(?m)^ +((?:appender|logger|log4j)\.\S+): "?(.*?)"?$`)
 
 // DocumentedLogging returns the properties of LogConfig, followed by those with which the manual's page at the given path sends
-// log entries to a sidecar. They are for both Log4j 1 and Log4j 2, each of which ignores the other's properties.
+// log entries to a sidecar. They are for both Log4j 1 and Log4j 2: see WithoutLog4j1.
 func DocumentedLogging(path string, port int) (string, error) {
 	properties, err := sources.ReadFile("log4j2.properties")
 	if err != nil {
@@ -24,3 +24,8 @@ func DocumentedLogging(path string, port int) (string, error) {
 	}
 	return string(properties), err
 }
+
+var log4j1Property = regexp.MustCompile(`(?m)^log4j\..*\n`)
+
+// WithoutLog4j1 removes the properties of Log4j 1, which Log4j 2 rejects. Log4j 1 ignores those of Log4j 2.
+func WithoutLog4j1(properties string) string { return log4j1Property.ReplaceAllString(properties, "") }

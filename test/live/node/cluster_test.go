@@ -124,7 +124,7 @@ func startKafka(t *testing.T) {
 	require.NoError(t, err)
 	logFile := filepath.Join(stateDir, "logging", "log4j2.properties")
 	require.NoError(t, os.Mkdir(filepath.Dir(logFile), 0o755))
-	require.NoError(t, os.WriteFile(logFile, []byte(logging), 0o644))
+	require.NoError(t, os.WriteFile(logFile, []byte(jvm.WithoutLog4j1(logging)), 0o644))
 	logOption := "-Dlog4j2.configurationFile=" + logFile
 	jars := filepath.Dir(filepath.SplitList(classPath)[0])
 	javaSettings, _ := filepath.Glob("/etc/java-*") // Debian's JDK links to these

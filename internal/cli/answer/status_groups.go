@@ -99,5 +99,5 @@ func (a *Status) rollout(t *display.Text) {
 		"appear once it has been restarted with the sidecar")
 	explain(unauthorized, "it may not query its peers on %s", "without a shared token, this is expected: each sidecar "+
 		"serves only the groups that its broker coordinates; to see all groups, give every sidecar the same "+
-		"http.token-file (peers.tokenSecret in the Helm chart)")
+		"http.token-file (with the Helm chart, re-create the pods that started without the token)")
 }

@@ -88,8 +88,8 @@ type Observation struct {
 	clusterProblems          map[notify.Key]diagnose.Severity
 	seesAllProblems          bool
 	hasUnavailablePartitions bool
-	plannedWork              map[subject.Subject]bool // the subjects whose alerts brokers.rules has suppressed
-	isReporter               *bool                    // see reportsCluster
+	plannedWork              map[subject.ID]bool // the subjects whose alerts brokers.rules has suppressed
+	isReporter               *bool               // see reportsCluster
 }
 
 // groupProblem identifies the findings of a group that have the same problem.

@@ -26,7 +26,7 @@ func (o *Observation) clusterAlerts() (all []notify.Alert) {
 	observations, isComplete := o.checker.ObserveCluster()
 	o.seesAllProblems = isComplete
 	o.clusterProblems = make(map[notify.Key]diagnose.Severity)
-	o.plannedWork = make(map[subject.Subject]bool)
+	o.plannedWork = make(map[subject.ID]bool)
 	hasOutage := false
 	for n := range observations {
 		d := &observations[n]

@@ -32,7 +32,7 @@ func (o *Observation) isPlannedWork(d *incident.Observation, s *incident.Symptom
 }
 
 // effectNotice says why a group's problem has no alert, given the subject of the finding that explains it.
-func (o *Observation) effectNotice(cause subject.Subject) notice {
+func (o *Observation) effectNotice(cause subject.ID) notice {
 	effect := "it is an effect of the problem with " + cause.String()
 	if o.plannedWork[cause] {
 		return because(api.NotificationIgnored, effect+", and brokers.rules ignores that problem")

@@ -51,7 +51,7 @@ func TestSimulation(t *testing.T) {
 	for seed := *simFirstSeed; seed < *simFirstSeed+*simSeeds; seed++ {
 		if !testing.Verbose() {
 			// A panic that package fault catches exits the test binary, and the output of t.Log is then lost.
-			fmt.Printf("\rmake simulate SEEDS=1 SEED=%d ", seed)
+			fmt.Printf("\rmake live SUITE=simulate SEEDS=1 SEED=%d ", seed)
 		}
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			p := drawPlan(t, recordings, seed)

@@ -293,18 +293,20 @@ func TestQuotesAreMaskedAndEscaped(t *testing.T) {
 	assert.Equal(t, strings.Repeat("word ", 25)+"word...", quote(strings.Repeat("word ", 200)))
 }
 
-// Only the names that the cluster has supplied may reach a sidecar, and nothing else from a file may be shown without quotes.
+// Only the names that the cluster has supplied may reach a sidecar, and only an exception's class may be shown without quotes.
 func TestNoTextLeaves(t *testing.T) {
 	dump, err := os.ReadFile("testdata/jstack.txt")
 	require.NoError(t, err)
-	log := "[pod/private/app] " + once(now, joinOf("1", "private")) + started + every(onset, now, "ERROR private orders-1@90\nprivate.PrivateException: private")
+	log := "[pod/private/app] " + once(now, joinOf("1", "private")) + started + every(onset, now, "ERROR private orders-1@90\nprivate.LedgerException: private")
 	result := read(t, billing(), log, strings.ReplaceAll(string(dump), "Ledger", "Private")).Finish(nil)
 	require.Contains(t, fmt.Sprint(result.Report(nil, utc, true)), "Private.")
-	for _, value := range []any{convert.ClientFacts(&result.Facts), result.Report(nil, utc, false)} {
-		encoded, err := json.Marshal(value)
-		require.NoError(t, err)
-		assert.NotContains(t, strings.ToLower(string(encoded)), "private")
-	}
+	facts, err := json.Marshal(convert.ClientFacts(&result.Facts))
+	require.NoError(t, err)
+	assert.NotRegexp(t, "(?i)private|LedgerException", string(facts))
+	report, err := json.Marshal(result.Report(nil, utc, false))
+	require.NoError(t, err)
+	assert.NotRegexp(t, "(?i)private", string(report))
+	assert.Contains(t, string(report), `"exception":"LedgerException"`)
 }
 
 // hostile yields an endless variety of sources, errors, groups and threads, in long lines.

@@ -116,7 +116,8 @@ func (c *Cluster) ShutDown(id kafka.NodeID) {
 }
 
 func (c *Cluster) stop(id kafka.NodeID, change string) {
-	registration := fmt.Sprintf(`BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":1,%s}`, id, change)
+	b, _ := c.View().Image.Cluster().Broker(id)
+	registration := fmt.Sprintf(`BrokerRegistrationChangeRecord {"brokerId":%d,"brokerEpoch":%d,%s}`, id, b.Epoch, change)
 	c.Metadata(append(c.withoutReplicas(id, slices.Sorted(maps.Keys(testTopics))...), registration)...)
 }
 

@@ -55,12 +55,10 @@ func (c *Cluster) Forward(ctx context.Context, cluster string) (*Forwarder, erro
 func (f *Forwarder) Dial(_ context.Context, _, _ string) (net.Conn, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	select {
-	case <-f.tunnel.CloseChan():
+	if f.tunnel.isClosed() {
 		if err := f.start(); err != nil {
 			return nil, err
 		}
-	default:
 	}
 	return f.tunnel.dial()
 }
@@ -73,7 +71,7 @@ func (f *Forwarder) Next() bool {
 	if f.tried >= f.ready {
 		return false
 	}
-	_ = f.tunnel.Close() // nothing is being sent
+	f.tunnel.close()
 	return true
 }
 

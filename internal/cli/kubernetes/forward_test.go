@@ -83,6 +83,18 @@ func TestForward(t *testing.T) {
 	}
 }
 
+func TestNextSwitchesToAnotherPodImmediately(t *testing.T) {
+	f, err := forwarding(t, make(chan io.Closer, 8)).Forward(t.Context(), "prod")
+	require.NoError(t, err)
+	require.True(t, f.Next())
+	conn, err := f.Dial(await.Context(t), "tcp", "localhost:80")
+	require.NoError(t, err)
+	got, err := io.ReadAll(conn)
+	require.NoError(t, err)
+	require.Equal(t, "prod-2:7000", string(got))
+	require.False(t, f.Next(), "both ready pods have been tried")
+}
+
 func TestEndpointWithHostNetwork(t *testing.T) {
 	settings := &corev1.ConfigMapVolumeSource{Name: "ks"}
 	for listen, want := range map[string]int32{":9464": 9464, "[::]:7000": 7000, "": 0, "9464": 0, ":70000": 0} {

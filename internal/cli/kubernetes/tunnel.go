@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync/atomic"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/streaming/pkg/httpstream"
@@ -14,8 +15,23 @@ import (
 // behind a local listener. A tunnel is not safe for concurrent use, but its connections are independent of each other.
 type tunnel struct {
 	httpstream.Connection
-	port     int32
-	requests int
+	port      int32
+	requests  int
+	isClosing atomic.Bool
+}
+
+func (t *tunnel) close() {
+	t.isClosing.Store(true) // CloseChan reports it only after the other side has confirmed
+	_ = t.Close()           // nothing more will be sent
+}
+
+func (t *tunnel) isClosed() bool {
+	select {
+	case <-t.CloseChan():
+		return true
+	default:
+		return t.isClosing.Load()
+	}
 }
 
 // dial opens a connection, which consists of an error stream and a data stream with the same request ID.
@@ -40,7 +56,7 @@ func (t *tunnel) dial() (net.Conn, error) {
 		_, _ = io.Copy(remote, data)
 		_ = data.Reset() // unsent data would block the error stream
 		if message, err := io.ReadAll(failure); err != nil || len(message) > 0 {
-			_ = t.Close() // the pod may be gone, so the next connection must try another
+			t.close() // the pod may be gone, so the next connection must try another
 		}
 		t.RemoveStreams(failure, data)
 		_ = remote.Close()
@@ -56,7 +72,7 @@ func (t *tunnel) openStream(streamType string) (httpstream.Stream, error) {
 	headers.Set(corev1.PortForwardRequestIDHeader, fmt.Sprint(t.requests))
 	stream, err := t.CreateStream(headers)
 	if err != nil {
-		_ = t.Close()
+		t.close()
 		return nil, fmt.Errorf("open a forwarded connection: %w", err)
 	}
 	return stream, nil

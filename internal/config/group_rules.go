@@ -349,11 +349,21 @@ func (c *Config) RuleHints() []string {
 
 func (k *ruleKind) hints(rules []grouprules.Rule) (hints []string) {
 	for i, rule := range rules {
-		if hint := rule.Hint(); hint != "" {
+		if hint := k.hint(&rule); hint != "" {
 			hints = append(hints, fmt.Sprintf("%s: rule %d (%s): %s", k.settingKey(), i+1, rule.Match, hint))
 		}
 	}
 	return hints
+}
+
+func (k *ruleKind) hint(rule *grouprules.Rule) string {
+	switch prefix, _ := rule.Match.LiteralPrefix(); {
+	case k == brokerRules && strings.Trim(prefix, "0123456789") != "":
+		return "match fits no broker ID; for brokers 3 and 4, write '3|4'"
+	case !rule.Until.IsZero() && rule.Until.Before(time.Now()):
+		return "until has passed, so the rule has no effect"
+	}
+	return rule.Hint()
 }
 
 // RulesFile detects changes to the rules in a configuration file. It is not safe for concurrent use.

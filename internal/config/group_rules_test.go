@@ -158,3 +158,21 @@ func TestIgnoreRulesEnd(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 }
+
+func TestHintsAboutPlannedWork(t *testing.T) {
+	for rule, want := range map[string]string{
+		"match: '3|4', until: 2999-01-01T00:00:00Z":    "",
+		"match: '1\\d', until: 2999-01-01T00:00:00Z":   "",
+		"match: broker-3, until: 2999-01-01T00:00:00Z": "match fits no broker ID",
+		"match: '3,4', until: 2999-01-01T00:00:00Z":    "match fits no broker ID",
+		"match: '3', until: 2020-01-01T00:00:00Z":      "until has passed",
+	} {
+		c, err := load(t, "brokers: {rules: [{ignore: true, "+rule+"}]}", nil, "--kafka.bootstrap=a:1")
+		require.NoError(t, err)
+		if want == "" {
+			require.Empty(t, c.RuleHints(), rule)
+		} else {
+			require.Contains(t, strings.Join(c.RuleHints(), "\n"), want, rule)
+		}
+	}
+}

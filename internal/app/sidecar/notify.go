@@ -54,11 +54,15 @@ func simulatedTransport(c *config.Config) http.RoundTripper {
 func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
 	defer n.Flush()
 	var remaining time.Duration // until the groups are diagnosed again
+	isIDSaved := false
 	for pause.For(ctx, minDiagnosisInterval) == nil {
 		remaining -= minDiagnosisInterval
 		id := s.ClusterID()
 		cluster := clusterLabel(s.config, id)
 		rules.LacksClusterID = id == ""
+		if id != "" && !isIDSaved {
+			isIDSaved = saveClusterID(s.config, id) == nil // the store reports an unwritable directory
+		}
 		v := s.server.handler.OwnedView()
 		// Many lagging groups slow the evaluation down, which must not delay the page for a broker.
 		if isDue := remaining < minDiagnosisInterval/2; !isDue && !rules.HasUnsentOutage(ctx, v, cluster, time.Now()) {

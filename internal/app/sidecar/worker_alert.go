@@ -22,6 +22,7 @@ import (
 
 const (
 	workerAlertFile     = "worker-alert.json"
+	clusterIDFile       = "cluster-id"
 	workerAlertInterval = 5 * time.Second
 	// farewellTime is how long a process that is stopping waits for the delivery of its resolution.
 	farewellTime = 3 * time.Second
@@ -76,13 +77,25 @@ func openWorkerAlert(c *config.Config, state *supervisor.State, version string, 
 	return w
 }
 
-// localClusterID returns the cluster ID in the local broker's log directory, or "".
+// localClusterID returns the cluster ID in the local broker's log directory, or else the one that a worker has saved, or "".
 func localClusterID(c *config.Config) string {
-	if c.Metadata.Dir == "" {
-		return ""
+	switch {
+	case c.Metadata.Dir != "":
+		at, _ := metadatalog.FindDirIn(c.Metadata.Dir, c.Offsets.Dirs...) // the worker reports the error
+		return at.ClusterID
+	case c.Store.Dir != "":
+		id, _ := os.ReadFile(filepath.Join(c.Store.Dir, clusterIDFile)) // it is missing until a worker has reached the cluster
+		return string(id)
 	}
-	at, _ := metadatalog.FindDirIn(c.Metadata.Dir, c.Offsets.Dirs...) // the worker reports the error
-	return at.ClusterID
+	return ""
+}
+
+// saveClusterID lets the standby label its alert as the worker does, without opening the store that may have made the worker fail.
+func saveClusterID(c *config.Config, id string) error {
+	if c.Store.Dir == "" || c.Metadata.Dir != "" || localClusterID(c) == id {
+		return nil
+	}
+	return os.WriteFile(filepath.Join(c.Store.Dir, clusterIDFile), []byte(id), 0o600)
 }
 
 // runInStandby sends the alert until ctx is done.

@@ -112,3 +112,13 @@ func TestWorkerAlertResolvesWithoutAStore(t *testing.T) {
 		require.Equal(s.t, []string{workerFiring, workerResolved}, s.received)
 	})
 }
+
+func TestWorkerAlertHasTheClusterIDThatAWorkerSaw(t *testing.T) {
+	simulateSupervised(t, func(s *supervised) {
+		s.config.Kafka.Bootstrap = []string{"kafka:9092"}
+		require.NoError(s.t, saveClusterID(s.config, "MkU3OEVBNTcwNTJENDM2Qk"))
+		a := openWorkerAlert(s.config, new(failed(3)), "test", slog.New(slog.DiscardHandler))
+		defer a.stop()
+		assert.Equal(s.t, "MkU3OEVBNTcwNTJENDM2Qk", a.alert.Cluster)
+	})
+}

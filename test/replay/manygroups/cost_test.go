@@ -1,4 +1,4 @@
-//go:build unix
+//go:build linux
 
 package manygroups
 
@@ -15,6 +15,7 @@ import (
 var numGroups = flag.Int("groups", 0, "measure an outage of this `number` of groups")
 
 // TestCost logs the figures that docs/cost.md quotes. It is not a benchmark function, because it needs simulated time.
+// The peak RSS belongs to the process, so run one subtest at a time.
 func TestCost(t *testing.T) {
 	if *numGroups == 0 {
 		t.Skip("it needs -groups")
@@ -24,7 +25,7 @@ func TestCost(t *testing.T) {
 			simulate(t, *numGroups, 1, nil, func(f *fleet) {
 				f.interval = 20 * time.Second
 				f.watch(f.interval)
-				healthy := liveHeapMiB()
+				healthy, healthyPeak := liveHeapMiB(), usage(t).Maxrss
 				stop(f)
 				var sent []message
 				for range 7 {
@@ -35,6 +36,7 @@ func TestCost(t *testing.T) {
 				}
 				require.Equal(t, onePage, outline(sent))
 				t.Logf("incidents: %v", cpuTime(t, func() { f.incidents() }))
+				t.Logf("peak RSS: %d MiB, and %d MiB before the outage", usage(t).Maxrss>>10, healthyPeak>>10)
 			})
 		})
 	}
@@ -47,11 +49,15 @@ func liveHeapMiB() int64 {
 	return int64(stats.HeapAlloc >> 20)
 }
 
+func usage(t *testing.T) (u syscall.Rusage) {
+	require.NoError(t, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+	return u
+}
+
 func cpuTime(t *testing.T, run func()) time.Duration {
 	used := func() time.Duration {
-		var usage syscall.Rusage
-		require.NoError(t, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
-		return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+		u := usage(t)
+		return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 	}
 	runtime.GC() // the simulation's garbage is not the sidecar's
 	before := used()

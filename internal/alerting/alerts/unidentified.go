@@ -31,7 +31,7 @@ func (o *Observation) neverReachedAlert() notify.Alert {
 		Severity: string(diagnose.Critical), Confidence: string(rebalance.Likely), Place: string(rootcause.UnknownPlace),
 		URL: o.link("sidecars", nil), ManualURL: cluster.ClusterUnreachable.ManualURL(), Explain: "kraftside status",
 	}
-	a.Answer.Add(shortanswer.What, shortanswer.Essential, "Kafka is unreachable: kraftside has not reached the cluster since it started.")
+	a.Answer.Add(shortanswer.What, shortanswer.Essential, "Kafka is unreachable: kraftside has not reached the cluster since it started")
 	a.Answer.Add(shortanswer.Why, shortanswer.Essential, "Either the brokers are down, or kraftside's addresses or network are wrong.")
 	a.Answer.Add(shortanswer.Next, shortanswer.Essential, "Check the brokers. Run kraftside status to see the connection error.")
 	return a

@@ -46,7 +46,7 @@ func (s *sidecarFlags) addFlags(c *cobra.Command) {
 
 func addServerFlags(f *pflag.FlagSet, t *target.Target, servers []string) {
 	f.StringSliceVar(&t.Servers, "server", servers, "`URL` of a kraftside instance; can be repeated")
-	f.StringVar(&t.TokenFile, "token-file", "", "`FILE` whose first line is the instances' token (default: "+ask.DefaultTokenFile+", if readable)")
+	f.StringVar(&t.TokenFile, "token-file", "", "`FILE` whose first line is the instances' token (default for http:// URLs: "+ask.DefaultTokenFile+")")
 	f.StringVar(&t.CAFile, "ca-file", "", "PEM `FILE` of the CAs that signed the instances' certificates")
 	f.StringVar(&t.CertFile, "cert-file", "", "PEM `FILE` of the client certificate, for mTLS")
 	f.StringVar(&t.KeyFile, "key-file", "", "PEM `FILE` of the client certificate's private key")

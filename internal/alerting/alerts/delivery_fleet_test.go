@@ -72,7 +72,8 @@ type member struct {
 }
 
 func (m *member) reaches(peer *member) bool {
-	return peer != m && m.notifier != nil && peer.notifier != nil && !m.isIsolated && !peer.isIsolated
+	isOnline := func(m *member) bool { return m.notifier != nil && !m.isIsolated }
+	return peer != m && isOnline(m) && isOnline(peer)
 }
 
 func newFleet(w *world) *fleet {
@@ -210,7 +211,8 @@ func (f *fleet) setCrashed(m *member, isCrashed, losesStore bool) {
 func (f *fleet) setUnwritable(m *member, isUnwritable bool) {
 	spare := filepath.Join(m.dir, "notifications.json.new")
 	require.NoError(f.t, os.RemoveAll(spare))
-	if m.isUnwritable = isUnwritable; isUnwritable {
+	m.isUnwritable = isUnwritable
+	if isUnwritable {
 		require.NoError(f.t, os.Mkdir(spare, 0o700))
 	}
 }
@@ -222,7 +224,8 @@ func (f *fleet) setIsolated(m *member, isIsolated bool) {
 func (f *fleet) setReceiverFault(host string, fault receiverFault, isOn bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.faults[host] = fault; !isOn {
+	f.faults[host] = fault
+	if !isOn {
 		delete(f.faults, host)
 	}
 }

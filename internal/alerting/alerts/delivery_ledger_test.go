@@ -181,7 +181,8 @@ func (l *ledger) receive(sender kafka.NodeID, body []byte, isAcknowledged bool) 
 	}
 	if isAcknowledged {
 		o.pagedBy, o.pagedAt, o.mayBeUncopied = sender, time.Now(), false
-		if o.isAcknowledged = true; o.knownSince[sender].IsZero() {
+		o.isAcknowledged = true
+		if o.knownSince[sender].IsZero() {
 			o.knownSince[sender] = time.Now().Add(-exchangeTime)
 		}
 	}

@@ -45,7 +45,8 @@ func (o *Observation) keepClusterLabels(all []notify.Alert) []notify.Alert {
 		a.PrecedesClusterID = o.LacksClusterID
 		for _, key := range firing {
 			relabeled := key
-			if relabeled.Cluster = o.cluster; relabeled != a.Key {
+			relabeled.Cluster = o.cluster
+			if relabeled != a.Key {
 				continue
 			}
 			if isEarly := o.Sender.FiringAlert(key).PrecedesClusterID; isEarly || o.LacksClusterID {

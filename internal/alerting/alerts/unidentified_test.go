@@ -66,7 +66,8 @@ func TestInstanceThatNeverReachedItsClusterPages(t *testing.T) {
 				n.runAs("corrected:9092", 3*time.Minute)
 				require.Equal(n.t, []string{firing}, n.received)
 
-				if n.rules.LacksClusterID = false; isMetadataReadable {
+				n.rules.LacksClusterID = false
+				if isMetadataReadable {
 					n.view = n.View
 				}
 				n.runAs("id", time.Minute)

@@ -115,7 +115,9 @@ func (n *Notifier) learn(records []Record, now time.Time) (changed bool) {
 		n.keepCopy(&r)
 		// A late firing message would undo the resolution, and a late resolution would close the next occurrence.
 		n.discard(func(m *message) bool {
-			return m.Key == r.Key && m.At.Before(r.changedAt()) && (!r.IsFiring() || m.Resolved || r.Since.After(m.At))
+			isOlder := m.Key == r.Key && m.At.Before(r.changedAt())
+			isSuperseded := !r.IsFiring() || m.Resolved || r.Since.After(m.At)
+			return isOlder && isSuperseded
 		})
 		switch {
 		case own == nil:

@@ -74,7 +74,8 @@ func loggingOptions(t *testing.T, version string, port int) []string {
 	require.NoError(t, err)
 	layouts, err := os.ReadFile(brokerLogRecordings + "/layouts.properties")
 	require.NoError(t, err)
-	if properties = string(layouts) + properties; version > "4" {
+	properties = string(layouts) + properties
+	if version > "4" {
 		properties = jvm.WithoutLog4j1(properties)
 	}
 	file := filepath.Join(t.TempDir(), "log4j.properties")

@@ -86,7 +86,10 @@ func (c *Checker) checkStanding(g *pipeline.Group) *surveyed {
 // group cannot have become worse. It returns nil for any other group.
 func (c *Checker) recallStanding(g *pipeline.Group) *surveyed {
 	i := c.shared.View.Incidents.Latest(g.ID, incident.Progress)
-	if c.isSweep || i == nil || !i.IsOpen() || !i.IsAbridged || len(i.Accounts) != 1 || c.shared.Now-i.SeenAt > minute {
+	if c.isSweep || i == nil || !i.IsOpen() {
+		return nil
+	}
+	if isRecent := c.shared.Now-i.SeenAt <= minute; !isRecent || !i.IsAbridged || len(i.Accounts) != 1 {
 		return nil
 	}
 	last := &i.Phases[len(i.Phases)-1]

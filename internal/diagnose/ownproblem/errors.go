@@ -34,5 +34,6 @@ func isTLSMismatch(err error) bool {
 // A slow server cannot cause that.
 func isObstructed(err error) bool {
 	failure, isNet := errors.AsType[*net.OpError](err)
-	return isNet && failure.Op == "dial" && !failure.Timeout() || isTLSMismatch(err) || errors.Is(err, fs.ErrPermission)
+	cannotConnect := isNet && failure.Op == "dial" && !failure.Timeout()
+	return cannotConnect || isTLSMismatch(err) || errors.Is(err, fs.ErrPermission)
 }

@@ -32,7 +32,8 @@ func Split[T any](items []T, of func(T) api.Cohort) iter.Seq2[[]T, api.Cohort] {
 				total = join(total, of(rest[n]))
 				n++
 			}
-			if total.Summary = ""; total.Groups > 1 {
+			total.Summary = ""
+			if total.Groups > 1 {
 				total.Summary = describe(total)
 			}
 			if !yield(rest[:n], total) {

@@ -27,5 +27,5 @@ func DocumentedLogging(path string, port int) (string, error) {
 
 var log4j1Property = regexp.MustCompile(`(?m)^log4j\..*\n`)
 
-// WithoutLog4j1 removes the properties of Log4j 1, which Log4j 2 rejects. Log4j 1 ignores those of Log4j 2.
+// WithoutLog4j1 removes the properties of Log4j 1, which Log4j 2 rejects. Log4j 1 ignores unknown properties.
 func WithoutLog4j1(properties string) string { return log4j1Property.ReplaceAllString(properties, "") }

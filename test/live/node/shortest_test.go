@@ -53,7 +53,7 @@ func TestShortestInstallation(t *testing.T) {
 	awaitWorking(t)
 	require.Empty(t, received(), "the rolling restart")
 
-	// The broker is frozen first, so that it cannot shut down cleanly. Its pod is removed, or the kubelet would restart it at once.
+	// The broker is frozen first, so that it cannot shut down cleanly. Its pod is removed, or the kubelet would restart it immediately.
 	crashed := time.Now()
 	require.NoError(t, syscall.Kill(brokerProcess(t, brokers[2]), syscall.SIGSTOP))
 	must(t, "kubectl", "scale", "statefulset/kafka", "--replicas", "2")

@@ -254,7 +254,8 @@ func (j *judge) checkImpact() {
 	// Between two failures of a fault that recurs, the group is not waiting.
 	recorded := state{Health: j.recording.HealthAt(j.answeredAt), subject: j.Subject}
 	isInRemission := j.Recurs && !recorded.hasUnavailablePartition()
-	if isListed && !j.Ongoing || !isListed && j.Ongoing && !isInRemission {
+	isMissing := !isListed && j.Ongoing && !isInRemission
+	if isMissing || isListed && !j.Ongoing {
 		j.fail(wrongImpact, "the group is among the affected groups: %t", isListed)
 	}
 }

@@ -123,7 +123,6 @@ function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; 
         </div>
       </div>
       <div class="stack">
-        {f.cohort && <p class="sentence">{shown(`${f.cohort.summary} For example:`)}</p>}
         <p class="sentence">{shown(answer?.headline ?? `${f.summary}.`)}</p>
         <Reasons parts={answer?.parts} affected={{ groups, more: f.affectedGroups?.more }} />
       </div>

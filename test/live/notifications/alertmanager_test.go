@@ -48,6 +48,8 @@ func TestDocumentedRoute(t *testing.T) {
 		amtool("config", "routes", "test", "--config.file", file, "--verify.receivers", receiver, "alertname="+name, "severity="+severity)
 	}
 	amtool("check-config", file)
+	amtool("config", "routes", "test", "--config.file", file, "--verify.receivers", "kafka-on-call",
+		"alertname="+string(notify.Cluster), "kind=workerDown")
 	routesTo("kafka-events", string(notify.Pause), "warning")
 	for _, class := range []notify.Class{notify.Finding, notify.Cluster} {
 		routesTo("kafka-on-call", string(class), "critical")

@@ -175,14 +175,15 @@ func (c *Client) once(ctx context.Context, s *server, target string, sent []byte
 		return nil, c.unreachable(s, err)
 	}
 	defer response.Body.Close()
+	// Read one extra byte to detect an oversized response. Only a connection whose response has been read is idle, so read before
+	// any check: a retry on another pod must be able to close it.
+	body, err := io.ReadAll(io.LimitReader(response.Body, c.maxResponse+1))
 	if err := checkVersion(s, response); err != nil {
 		return nil, err
 	}
 	if at, err := time.Parse(time.RFC3339, response.Header.Get("Kraftside-Recording-Time")); err == nil {
 		c.recordingTime.Store(at.UnixMilli())
 	}
-	// Read one extra byte to detect an oversized response.
-	body, err := io.ReadAll(io.LimitReader(response.Body, c.maxResponse+1))
 	switch {
 	case err != nil:
 		return nil, c.unreachable(s, err)

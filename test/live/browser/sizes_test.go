@@ -57,7 +57,11 @@ func (s size) serve(t testing.TB) string {
 			}
 		}
 		for i := range s.groups {
-			if stopsAt := rounds/3 + i%4*10; i < s.busy && (!s.isTroubled || round < stopsAt) {
+			stopsAt := rounds / 3
+			if i%4 == 3 { // these stop later, and are too few for a cohort
+				stopsAt += 20
+			}
+			if i < s.busy && (!s.isTroubled || round < stopsAt) {
 				commit(s.name(i), "events", 0, end-int64((round+i)%4))
 			} else if i >= s.busy && round == 0 {
 				commit(s.name(i), "orders", 0, 0)

@@ -4,7 +4,8 @@ test("of 10,000 lanes only those in sight are drawn, the critical ones first", a
   await page.goto("");
   await expect(card(page, "200 groups need attention").getByRole("listitem")).toHaveText([
     /checkout/,
-    /group-0000.*Same diagnosis: +group-0004/,
+    /group-0000.*150 groups have stalled/,
+    /group-0003.*Same diagnosis: +group-0007/,
   ]);
   const lanes = page.locator("li.lane");
   await expect(lanes.first()).toHaveAttribute("aria-setsize", "10000");

@@ -162,6 +162,9 @@ func (l *ledger) receive(sender kafka.NodeID, body []byte, isAcknowledged bool) 
 		delete(l.open, subject)
 		return
 	}
+	if m.Kind == "brokerFlapping" { // it starts with the first of several outages, but pages for the latest
+		m.StartsAt = time.Now()
+	}
 	var o *injectedOutage
 	for _, candidate := range l.outages {
 		if candidate.subject == subject && candidate.began.Before(m.StartsAt.Add(time.Minute)) {

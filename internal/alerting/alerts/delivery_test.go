@@ -20,11 +20,14 @@ var (
 
 const (
 	// faultyPeriod is how long outages and faults keep starting, and calmPeriod how long the simulation continues after the last has ended.
-	faultyPeriod, calmPeriod = 90 * time.Minute, 8 * time.Minute
+	// The alert for a flapping broker needs 10 minutes to resolve.
+	faultyPeriod, calmPeriod = 90 * time.Minute, 12 * time.Minute
 	// lastingOutage is how long each outage lasts while it could be delivered. Time without its sidecar or a receiver does not count.
 	lastingOutage = 12 * time.Minute
 	// longestRetry is how long a sender may wait before it notices that a receiver has recovered.
 	longestRetry = 150 * time.Second
+	// staleResolutionSeed restarts a sidecar with a queued resolution, after a peer has fired the same alert again.
+	staleResolutionSeed = 1022
 )
 
 // TestDelivery runs three sidecars through outages of two groups and a broker, while receivers fail, disks fill up, sidecars crash with
@@ -35,7 +38,11 @@ const (
 //  3. In the end, no alert remains open, except for a reason that the manual states.
 func TestDelivery(t *testing.T) {
 	totals := make(map[string]int)
-	for seed := *firstSeed; seed < *firstSeed+*deliverySeeds; seed++ {
+	seeds := []int{staleResolutionSeed}
+	for n := range *deliverySeeds {
+		seeds = append(seeds, *firstSeed+n)
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			simulate(t, func(w *world) {
 				f := newFleet(w)

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"time"
@@ -23,6 +24,9 @@ type Record struct {
 
 // rememberResolvedFor is how long a sidecar may be down without repeating a resolution that a peer has sent meanwhile.
 const rememberResolvedFor = 24 * time.Hour
+
+// peerPatience limits awaitPeers, in case no Update follows.
+const peerPatience = 30 * time.Second
 
 // IsFiring reports whether the alert has not been resolved.
 func (r *Record) IsFiring() bool { return r.ResolvedAt.IsZero() }
@@ -93,6 +97,24 @@ func (n *Notifier) Naming() (all []Alert) {
 		}
 	}
 	return all
+}
+
+// awaitPeers holds stored messages back until the first Update, before which the caller learns what its peers have sent meanwhile.
+// An outdated resolution would close the next occurrence of its alert, and a webhook is never reminded of that alert.
+func (n *Notifier) awaitPeers(ctx context.Context) {
+	select {
+	case <-n.caughtUp:
+	case <-time.After(peerPatience):
+	case <-ctx.Done():
+	}
+}
+
+func (n *Notifier) stopAwaitingPeers() {
+	select {
+	case <-n.caughtUp:
+	default:
+		close(n.caughtUp)
+	}
 }
 
 // Learn applies the records of a peer. It must be called from the goroutine that calls Update.

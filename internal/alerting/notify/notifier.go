@@ -67,6 +67,8 @@ type Notifier struct {
 	started   time.Time
 	pending   map[Key]*candidate
 	updatedAt time.Time // of the last Update
+	// caughtUp is closed by the first Update, or by New if no stored message is waiting. See awaitPeers.
+	caughtUp chan struct{}
 
 	saving    sync.Mutex  // keeps an older state from overwriting a newer one
 	isUnsaved atomic.Bool // the last attempt to store the state has failed
@@ -136,6 +138,10 @@ func New(o Options) *Notifier {
 		n.queues[out.name], out.transport = nil, o.Transport
 	}
 	n.load()
+	n.caughtUp = make(chan struct{})
+	if len(n.queues[webhook]) == 0 {
+		close(n.caughtUp)
+	}
 	n.o.Previous = nil // which would keep all earlier ones in memory
 	n.save()
 	return n
@@ -154,6 +160,7 @@ func (n *Notifier) FiringAlert(key Key) Alert { return n.firing[key].Alert }
 // status is called for each firing alert that is not among them, with its highest severity, and for each resolution that
 // is about to be repeated. It may block.
 func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
+	defer n.stopAwaitingPeers()
 	// A cluster alert resolves once its problem is less severe, and then starts again. A broker may stay down for weeks
 	// after its partitions have recovered.
 	active = slices.DeleteFunc(slices.Clone(active), func(a Alert) bool {

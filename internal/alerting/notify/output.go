@@ -104,6 +104,9 @@ func (n *Notifier) Senders() map[string]func(context.Context) {
 }
 
 func (n *Notifier) deliver(ctx context.Context, o *output) {
+	if o.name == webhook {
+		n.awaitPeers(ctx)
+	}
 	for backoff := firstRetry; ctx.Err() == nil; {
 		batch := n.peek(o)
 		if len(batch) == 0 {

@@ -120,7 +120,7 @@ func (s *Shard) replaceOffset(g *group, t *topicOffsets, partition int32, c comm
 		}
 	}
 	t.put(partition, c)
-	g.offsetsVersion = c.recordOffset
+	s.setOffsetsVersion(g, c.recordOffset)
 	return c
 }
 

@@ -356,7 +356,7 @@ func (s *Shard) offsetTombstone(g *group, k offsetKey) {
 	if t := g.offsets.of(k.topic); t != nil && t.has(k.partition) {
 		old, _ := t.get(k.partition)
 		t.remove(k.partition)
-		g.offsetsVersion = s.cur.Offset
+		s.setOffsetsVersion(g, s.cur.Offset)
 		removal := committed{offset: -1, recordOffset: s.cur.Offset, since: s.cur.Timestamp}
 		s.recordOffsetEvent(g, OffsetsRemoved, t, k.partition, old, removal)
 		s.out.Change |= OffsetsChanged
@@ -402,14 +402,6 @@ func (s *Shard) AppendOffsets(out []CommittedOffset, id string) []CommittedOffse
 			cmp.Compare(a.ProducerID, b.ProducerID))
 	})
 	return out
-}
-
-// OffsetsVersion returns a value that changes whenever a group's committed offsets do. Pending offsets do not affect it.
-func (s *Shard) OffsetsVersion(id string) kafka.Offset {
-	if g := s.groups[id]; g != nil && len(g.offsets) > 0 {
-		return g.offsetsVersion
-	}
-	return kafka.UnknownOffset
 }
 
 // OffsetsOf yields a group's offsets for the given partitions, in unspecified order. Topics are matched by ID, so

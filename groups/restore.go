@@ -169,6 +169,6 @@ func (s *Shard) restoreOffset(pending bool) error {
 	}
 	t := g.topic(k.topic)
 	t.put(k.partition, s.committed(t, nil, v))
-	g.offsetsVersion = max(g.offsetsVersion, s.cur.Offset)
+	s.setOffsetsVersion(g, max(g.offsetsVersion, s.cur.Offset))
 	return nil
 }

@@ -33,16 +33,17 @@ type Record struct {
 
 // Shard is the state of one partition of __consumer_offsets.
 type Shard struct {
-	partition     int32
-	newGroupEpoch int32
-	initialDelay  int64 // see SetInitialRebalanceDelay
-	groups        map[string]*group
-	topics        map[string]*topicGroups
-	transactions  map[int64]transaction
-	anomalies     Anomalies
-	offsetEvents  map[string][]OffsetEvent // by group ID, oldest first
-	frozenEvents  map[string][]OffsetEvent // cached result of FreezeOffsetEvents, or nil
-	onAdvance     func(Advance)            // may be nil
+	partition      int32
+	newGroupEpoch  int32
+	initialDelay   int64 // see SetInitialRebalanceDelay
+	groups         map[string]*group
+	topics         map[string]*topicGroups
+	transactions   map[int64]transaction
+	anomalies      Anomalies
+	offsetEvents   map[string][]OffsetEvent // by group ID, oldest first
+	frozenEvents   map[string][]OffsetEvent // cached result of FreezeOffsetEvents, or nil
+	onAdvance      func(Advance)            // may be nil
+	changedOffsets []*group                 // see TakeChangedOffsets; nil before its first call
 	// skipped holds the value version of each rowUnreadable, by group ID and record key.
 	skipped  map[string]map[string]int16
 	readable []Record // see ReplaySkipped

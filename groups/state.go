@@ -26,6 +26,8 @@ type group struct {
 	pending int // number of offsets in open transactions
 	// offsetsVersion is the offset of the record that last changed offsets.
 	offsetsVersion kafka.Offset
+	// hasChangedOffsets is set while the group is in Shard.changedOffsets.
+	hasChangedOffsets bool
 }
 
 // simple reports whether the group exists only because offsets were committed for it (ClassicGroup.isSimpleGroup). A

@@ -46,3 +46,16 @@ func (p *Pipeline) OffsetsVersion(partition int32, group string) (version kafka.
 	}
 	return kafka.UnknownOffset, false
 }
+
+// TakeChangedOffsets is groups.Shard.TakeChangedOffsets for all followed partitions. It must have only one caller.
+func (p *Pipeline) TakeChangedOffsets(ids []string) (_ []string, isComplete bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isComplete = true
+	for _, l := range p.state.followed.logs {
+		var hasAll bool
+		ids, hasAll = l.TakeChangedOffsets(ids)
+		isComplete = isComplete && hasAll
+	}
+	return ids, isComplete
+}

@@ -84,8 +84,8 @@ func (t *Tracker) ChangelogSize(group string, partitions []int32) (offsets int64
 	if t == nil {
 		return 0
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if g := t.groups[group]; g != nil && g.changelogs != nil {
 		for _, l := range g.changelogs.logs {
 			if len(l.ends) > 0 && slices.Contains(partitions, l.Number) {

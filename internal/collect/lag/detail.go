@@ -169,9 +169,9 @@ func (t *Tracker) Detail(id string) (d lagarchive.Detail) {
 	if t == nil {
 		return d
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	g := t.groups[id]
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.current(id)
 	if g == nil || g.history.step == 0 {
 		return d
 	}

@@ -15,6 +15,11 @@ const dormantAfter = 6 * hour
 
 // group is a Tracker's state for one group.
 type group struct {
+	// A round reads only these two fields of a resting group, and taken.
+	rest        rest
+	committedIn int // the last round that found its offsets changed
+
+	id         string
 	readStates []readState // sorted by topic and partition
 	topics     []string    // topics that the members subscribe to
 	members    int
@@ -65,6 +70,10 @@ func (g *group) subscribes(topic string) bool {
 func membersHaveLeft(g *groups.Group) bool {
 	neverJoins := g.Type == groups.Classic && (g.Classic == nil || g.Classic.ProtocolType == "")
 	return len(g.Members) == 0 && !neverJoins
+}
+
+func (g *group) enterRound(number int, times pastRound) {
+	g.round, g.at, g.outdated = number, times.at, times.since-outdatedAfter
 }
 
 // follow updates g with the current epoch, membership and subscriptions from the given group snapshot.

@@ -107,17 +107,23 @@ func (t *Tracker) record(g *group, v *pipeline.View, of *pipeline.Group, since i
 	if !t.isCurrent(of) {
 		measured = slot{messages: notKnown}
 	}
-	g.history.add(g.at, measured)
-	if g.problem == "" && t.isCurrent(of) { // the total is unknown as soon as one partition is
-		g.recordHeat(measured)
-	}
-	if g.history.addFlow(g.advance(measured.messages >= noMessages)); measured.messages < noMessages {
+	if g.record(measured, g.problem == "" && t.isCurrent(of)); measured.messages < noMessages {
 		return
 	}
 	if wasSuspended := t.intervals[0] > outdatedAfter+2*t.intervals[1]; wasSuspended {
 		since = g.at
 	}
 	v.LagArchive.Add(of.ID, measured.span(since, g.at))
+}
+
+// record adds a round's measurement to the group's history. hasPartitions is set if the state of each partition is current, which
+// it can be while their total is unknown.
+func (g *group) record(measured slot, hasPartitions bool) {
+	g.history.add(g.at, measured)
+	if hasPartitions {
+		g.recordHeat(measured)
+	}
+	g.history.addFlow(g.advance(measured.messages >= noMessages))
 }
 
 func (s slot) span(from, until int64) lagarchive.Span {
@@ -151,9 +157,9 @@ func (t *Tracker) eachSlot(id string, visit func(from, until int64, s slot)) {
 	if t == nil {
 		return
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	if g := t.groups[id]; g != nil {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if g := t.current(id); g != nil {
 		for i, s := range g.history.slots {
 			from := g.history.start + int64(i)*g.history.step
 			visit(from, min(g.at, from+g.history.step), s)

@@ -20,6 +20,7 @@
 //	read_state.go  one group's progress in one partition
 //	uncommitted.go partitions without a committed offset
 //	steady.go      groups that need no diagnosis
+//	rest.go        groups that a round can skip
 //	history.go     a group's lag over time
 //	baseline.go    what the group's baseline learns from its lag
 //	doubt.go       a backlog that may hold no messages

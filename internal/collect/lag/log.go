@@ -46,6 +46,11 @@ type log struct {
 	// exceeds the high watermark.
 	logEnd mark
 
+	// samples holds the end offset in each of the last rounds. The other two fields are as of the latest one.
+	samples      [keptRounds]mark
+	sampledStart int64
+	hadProblem   bool
+
 	readAt   int64 // when a group last had a committed offset in this partition
 	savedEnd int64
 }
@@ -83,7 +88,7 @@ func (l *log) take(e *End, now int64) {
 	}
 	// The start and end offsets are read at different times. A start offset beyond the end may belong to a deleted
 	// topic of the same name.
-	if e.Start <= e.End {
+	if 0 <= e.Start && e.Start <= e.End {
 		l.start = e.Start
 	}
 	l.start = min(l.start, l.ends.last().end)

@@ -107,6 +107,10 @@ type pendingLookups map[*log]*pendingLookup
 // first, because the skew is needed to interpret the other timestamps.
 type lookupPlan struct{ checks, lookups, logEnds pendingLookups }
 
+func newLookupPlan() lookupPlan {
+	return lookupPlan{make(pendingLookups), make(pendingLookups), make(pendingLookups)}
+}
+
 // add schedules the timestamp lookups that read state r needs.
 func (w lookupPlan) add(r groupReadState) {
 	l, now := r.log, r.group.at
@@ -176,6 +180,9 @@ func (t *Tracker) lookUp(ctx context.Context, all pendingLookups) {
 		for i := range a.Found {
 			f := &a.Found[i]
 			if e := all[t.logs[f.Partition]]; e != nil && e.Offset <= f.Offset && f.Offset <= e.End {
+				for _, g := range e.groups {
+					t.wake(g)
+				}
 				e.done(f, a.at)
 			}
 		}

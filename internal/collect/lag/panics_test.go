@@ -31,6 +31,7 @@ func TestRepeatedPanicQuarantinesTheGroup(t *testing.T) {
 		w.Reader("other", "orders", 100)
 		w.Run(time.Minute)
 		defer fault.Inject("lag", "g", fault.Always)()
+		w.Tracker.WakeAll()
 		w.Tracker.Round(t.Context())
 		w.requireUnknown("other", "internal error")
 		w.Run(time.Minute)

@@ -31,7 +31,7 @@ type recovery struct {
 }
 
 // watchRecoveries tracks the lag recovery of each rebalance from its start, and records the outcome in the pipeline. It
-// takes no lock, because it only reads t.logs and t.groups and runs on the goroutine that writes them.
+// reads the logs and the groups that are awake without the lock, because it runs on the goroutine that writes them.
 func (t *Tracker) watchRecoveries() {
 	for id, begun := range t.Pipeline.TakeBegun() {
 		for _, offset := range begun.Bumps {
@@ -100,6 +100,9 @@ func (t *Tracker) watch(
 	w *recovery, v *pipeline.View, r *rebalance.Rebalance,
 ) (state rebalance.RecoveryState, at int64) {
 	g := t.groups[r.Group]
+	if g != nil {
+		t.lockAndWake(g)
+	}
 	// Commits that are read late cannot date the recovery.
 	if g == nil || g.problem != "" && g.followsGap(t.roundAt) || t.roundAt-w.since > watchFor || !w.counted && !t.count(w, v, r) {
 		return rebalance.Unwatched, t.roundAt

@@ -80,8 +80,8 @@ func (t *Tracker) OldestEnd() (oldest time.Time) {
 	if t == nil {
 		return oldest
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, l := range t.logs {
 		if len(l.ends) > 0 && (oldest.IsZero() || l.ends.last().at < oldest.UnixMilli()) {
 			oldest = time.UnixMilli(l.ends.last().at)

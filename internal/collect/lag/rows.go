@@ -14,6 +14,7 @@ const saveEvery = 5 * minute
 
 // Save writes all log end offset timelines and the groups' past lag to the store, for example before shutdown.
 func (t *Tracker) Save() {
+	t.catchUpAll()
 	t.Pipeline.View().LagArchive.EndMinute()
 	t.save(true)
 }
@@ -27,6 +28,7 @@ func (t *Tracker) save(all bool) {
 	}
 	t.savedAt = t.roundAt
 	t.Pipeline.KeepEnds(rows)
+	t.catchUpAll()
 	t.Pipeline.KeepLag()
 }
 

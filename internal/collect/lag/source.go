@@ -56,7 +56,7 @@ type Answer struct {
 // End holds the start and end offsets of a partition's log.
 type End struct {
 	Partition
-	// Start is the log start offset.
+	// Start is the log start offset, or -1 if it is unknown.
 	Start int64 `json:"start"`
 	// End is the high watermark.
 	End int64 `json:"end"`

@@ -46,6 +46,7 @@ func (t *Tracker) forgetGroups(isGone func(*group) bool) {
 	for id, g := range t.groups {
 		if isGone(g) {
 			g.discardMemo()
+			t.wake(g) // the archive outlasts the group
 			delete(t.groups, id)
 		}
 	}
@@ -57,9 +58,9 @@ func (t *Tracker) Steady(id string) (_ steady.Group, isSteady bool) {
 	if t == nil {
 		return steady.Group{}, false
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	g := t.groups[id]
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.current(id)
 	if g == nil || g.memo == nil || t.failure != nil {
 		return steady.Group{}, false
 	}
@@ -72,6 +73,9 @@ func (t *Tracker) Memo() *atomic.Value { return t.memo.Load() }
 
 // Roster holds the list of steady groups that kraftside's own packages keep. The Tracker never reads or replaces it.
 func (t *Tracker) Roster() *atomic.Value { return &t.roster }
+
+// Sweep is like Roster, for what one sweep of the diagnosis passes on to the next.
+func (t *Tracker) Sweep() *atomic.Value { return &t.sweep }
 
 // followGrowth discards the memo if the number of groups has doubled within two rounds, which is how long a group's lag takes to be known.
 func (t *Tracker) followGrowth() {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/facts/lagarchive"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
@@ -55,12 +56,21 @@ type Options struct {
 type Tracker struct {
 	Options
 
-	mu      sync.RWMutex // never held during a request or a call to the pipeline
+	mu      sync.Mutex // never held during a request or a call to the pipeline; a reader may catch up a resting group
 	logs    map[Partition]*log
 	groups  map[string]*group
 	failure error // why the lag of every group is unknown after a panic, or nil
 	memo    atomic.Pointer[atomic.Value]
 	roster  atomic.Value
+	sweep   atomic.Value
+
+	// These fields serve the resting groups: see rest.go.
+	rounds        [keptRounds]pastRound
+	completeRound int
+	archive       *lagarchive.Archive
+	listed        []listedGroup // the tracked groups of listedIn, in ID order
+	listedIn      *pipeline.View
+	hasDroppedLog bool
 
 	only    string // see Discover
 	round   int
@@ -77,9 +87,10 @@ type Tracker struct {
 	requests   inflight.Set[request]
 	deadline   time.Time // when the current round stops waiting for leaders; zero means never
 
-	offsets  []groups.CommittedOffset // scratch space
-	merged   []readState
-	advances []advance
+	offsets   []groups.CommittedOffset // scratch space
+	merged    []readState
+	advances  []advance
+	committed []string
 }
 
 const (
@@ -107,11 +118,12 @@ func New(o Options) *Tracker {
 func (t *Tracker) reset(rows map[string][]byte, failure error) {
 	t.roundAt, t.savedAt, t.configs = t.now(), t.now(), brokerconfig.Configs{}
 	t.recoveries, t.requests = make(map[bump]*recovery), inflight.Set[request]{}
-	t.sizes = [2]int{}
+	t.sizes, t.listedIn = [2]int{}, nil
 	t.memo.Store(new(atomic.Value))
 	logs := t.restore(rows)
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.completeRound = 0 // after a panic, no round may be replayed
 	t.forgetGroups(func(*group) bool { return true })
 	t.logs, t.groups, t.failure = logs, make(map[string]*group), failure
 }
@@ -128,7 +140,9 @@ func (t *Tracker) RoundWithin(ctx context.Context, patience time.Duration) (lead
 		t.deadline = time.Now().Add(patience)
 	}
 	if t.Guard.Quarantined(lagOf("")) != nil {
-		t.Pipeline.TakeBegun() // otherwise the pipeline would accumulate new rebalances without limit
+		// Otherwise the pipeline would accumulate rebalances and groups without limit.
+		t.Pipeline.TakeBegun()
+		t.Pipeline.TakeChangedOffsets(nil)
 		return 0
 	}
 	// Groups share logs, so a panic in one group may have left any part of the state half updated.
@@ -143,7 +157,7 @@ func (t *Tracker) RoundWithin(ctx context.Context, patience time.Duration) (lead
 //
 // If only is not empty, just that group is tracked until the next call, and its lookups keep their priority afterward.
 func (t *Tracker) Discover(only string) {
-	t.only = only
+	t.only, t.listedIn = only, nil
 	if err := t.Guard.Run(lagOf(""), func() { t.takeCommits() }); err != nil {
 		t.reset(t.Pipeline.LoadEnds(), err)
 	}
@@ -181,7 +195,7 @@ func (t *Tracker) placeLogs(v *pipeline.View) questions {
 		before := l.leader
 		l.transactions, l.hasBatches = transactions, t.ReadsBatches
 		if l.place(v.Image, &p); l.gone || t.roundAt-l.readAt > forgetAfter {
-			l.gone, dropped[l.key()] = true, nil
+			l.gone, dropped[l.key()], t.hasDroppedLog = true, nil, true
 			delete(t.logs, l.Partition)
 			continue
 		}
@@ -216,40 +230,58 @@ func (t *Tracker) log(v *pipeline.View, c *commit) *log {
 	return l
 }
 
-// takeCommits updates all groups with their latest committed offsets, and returns the timestamp lookups that they need.
+// takeCommits updates the groups that do not rest with their latest committed offsets, and returns the timestamp lookups that they need.
 func (t *Tracker) takeCommits() lookupPlan {
-	since, wanted := t.roundAt, lookupPlan{make(pendingLookups), make(pendingLookups), make(pendingLookups)}
+	since, wanted := t.roundAt, newLookupPlan()
 	t.round, t.roundAt = t.round+1, t.now()
 	v := t.View() // after the clock, so that it shows a suspension that precedes the round's time
 	t.intervals = [2]int64{t.roundAt - since, t.intervals[0]}
-	t.isOutdated = slices.ContainsFunc(v.Freshness(t.Now()), func(o pipeline.Obstacle) bool {
-		return o.Effect != pipeline.Current && len(o.Partitions) == 0
-	})
-	t.updateOffsetsPartitions(v)
+	visitsAll := t.updateSharedInputs(v, since)
+	t.listGroups(v)
 	var commits []commit
-	tracked := 0
-	for of := range v.GroupsFrom("") {
-		if t.only == "" || t.only == of.ID {
-			commits, tracked = t.takeGroup(commits[:0], v, of, since, wanted), tracked+1
+	for i := range t.listed {
+		if e := &t.listed[i]; visitsAll || !t.mayBeSkipped(*e) {
+			commits = t.takeGroup(commits[:0], v, e, since, wanted)
+		} else if fault.Detectors {
+			t.verifyRest(v, *e)
 		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.groups) > tracked {
-		t.forgetGroups(func(g *group) bool { return g.round != t.round })
+	if len(t.groups) > len(t.listed) {
+		t.forgetGroups(func(g *group) bool {
+			_, exists := v.Group(g.id)
+			return !exists || t.only != "" && t.only != g.id
+		})
 	}
-	t.failure = nil
+	t.failure, t.completeRound, t.archive = nil, t.round, v.LagArchive
 	t.followGrowth()
 	return wanted
+}
+
+// updateSharedInputs reads what all groups depend on. It reports whether a change ends the rest of all.
+func (t *Tracker) updateSharedInputs(v *pipeline.View, since int64) (hasChanged bool) {
+	t.isOutdated = slices.ContainsFunc(v.Freshness(t.Now()), func(o pipeline.Obstacle) bool {
+		return o.Effect != pipeline.Current && len(o.Partitions) == 0
+	})
+	before := slices.Clone(t.offsetsPartitions)
+	t.updateOffsetsPartitions(v)
+	hasNewView := t.listedIn == nil || t.listedIn.Image.Topics() != v.Image.Topics() || !slices.Equal(before, t.offsetsPartitions)
+	hasChangedLog, knowsCommits := t.sampleLogs(since) || t.hasDroppedLog, t.markCommitted()
+	t.hasDroppedLog = false
+	return hasNewView || hasChangedLog || !knowsCommits || t.isOutdated || t.roundAt < since
 }
 
 // takeGroup updates one group with the latest end offsets, and with its committed offsets if they have changed. It returns the commits
 // buffer for reuse.
 func (t *Tracker) takeGroup(
-	commits []commit, v *pipeline.View, of *pipeline.Group, since int64, wanted lookupPlan,
+	commits []commit, v *pipeline.View, e *listedGroup, since int64, wanted lookupPlan,
 ) []commit {
+	of, g := e.of, e.group
 	defer fault.Blame(func() (fault.Subject, string) { return lagOf(of.ID), "" })
-	g := t.groups[of.ID] // only this goroutine writes the map
+	if g != nil {
+		t.lockAndWake(g)
+	}
 	var problem string
 	var source commitSource
 	isUpToDate := false
@@ -266,10 +298,11 @@ func (t *Tracker) takeGroup(
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if g == nil {
-		g = &group{activeAt: min(t.roundAt, lastRebalance(v, of.Group)), epoch: of.Epoch, isUrgent: t.only != ""}
-		t.groups[of.ID] = g
+		g = &group{id: of.ID, activeAt: min(t.roundAt, lastRebalance(v, of.Group)), epoch: of.Epoch, isUrgent: t.only != ""}
+		t.groups[of.ID], e.group = g, g
 	}
-	g.round, g.at, g.problem, g.outdated = t.round, t.roundAt, problem, since-outdatedAfter
+	g.problem = problem
+	g.enterRound(t.round, pastRound{since, t.roundAt})
 	g.follow(of.Group)
 	g.followSource(of, commits, t.offsetsPartitionOf(of).readAt)
 	measured, isChanged := slot{messages: notKnown}, source.group == nil || source.group != g.taken.group || source.topics != g.taken.topics
@@ -288,6 +321,7 @@ func (t *Tracker) takeGroup(
 	if g.followSteadiness(); len(g.readStates) > 0 {
 		t.record(g, v, of, since, measured)
 	}
+	g.rest = t.planRest(g, of)
 	return commits
 }
 
@@ -349,9 +383,9 @@ func (t *Tracker) ReadGroup(id string, out *Group) bool {
 	if t == nil {
 		return false
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	g := t.groups[id]
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.current(id)
 	if t.failure != nil {
 		g = &group{problem: t.failure.Error(), at: t.now()}
 	}
@@ -368,8 +402,8 @@ func (t *Tracker) Written(p Partition, from, to int64) (messages int64, ok bool)
 	if t == nil {
 		return 0, false
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	l := t.logs[p]
 	if l == nil || len(l.ends) == 0 || from < l.ends[0].at || to > l.ends.last().at {
 		return 0, false

@@ -207,9 +207,9 @@ func (t *Tracker) Uncommitted(id string) (list []Uncommitted) {
 	if t == nil {
 		return nil
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	g := t.groups[id]
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.current(id)
 	if g == nil || g.problem != "" {
 		return nil
 	}
@@ -231,9 +231,9 @@ func (t *Tracker) Unowned(id string, unassigned func() map[string][]int32) (list
 	if t == nil {
 		return nil
 	}
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	g := t.groups[id]
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	g := t.current(id)
 	if g == nil || g.problem != "" {
 		return nil
 	}

@@ -2,4 +2,5 @@
 
 package fault
 
-const detectors = false
+// Detectors is set by the build tag of that name, with which tests enable costly checks.
+const Detectors = false

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-const detectors = true
+// Detectors is set by the build tag of that name, with which tests enable costly checks.
+const Detectors = true
 
 // init reads INJECT_PANICS=POINT[=SUBJECT],..., with which tests inject panics into a child process. Release builds
 // ignore the variable.

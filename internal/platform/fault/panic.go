@@ -132,7 +132,7 @@ func Catch(f func()) (p *Panic) {
 // failTest exits the process to make a test fail on p. It does not panic again, because net/http would swallow a second
 // panic.
 func failTest(p *Panic) {
-	if _, expected := p.Value.(injected); !expected && (detectors || testing.Testing()) {
+	if _, expected := p.Value.(injected); !expected && (Detectors || testing.Testing()) {
 		fmt.Fprintf(os.Stderr, "panic: %v\n\n%s", p, p.Stack)
 		os.Exit(2)
 	}

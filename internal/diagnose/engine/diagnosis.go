@@ -105,5 +105,7 @@ func (d *Diagnosis) Finish() {
 	for i := range d.Findings {
 		d.finishText(&d.Findings[i])
 	}
-	sorting.StableFunc(d.Findings, MostSevereFirst)
+	if !slices.IsSortedFunc(d.Findings, MostSevereFirst) { // sorting allocates a copy of a finding
+		sorting.StableFunc(d.Findings, MostSevereFirst)
+	}
 }

@@ -27,9 +27,11 @@ type Standing struct {
 // surveyed is the result of a brief check of a lagging group.
 type surveyed struct {
 	Standing
-	group     *pipeline.Group
-	kind      engine.Kind
-	isRevised bool // as in diagnosis
+	group       *pipeline.Group
+	kind        engine.Kind
+	findings    []gradedKind // nil unless the group has a warning
+	isRevised   bool         // as in diagnosis
+	isAdvancing bool         // no partition is stalled, not even while its member works on another
 	// isAbridged is set if another group's inquiry stands for this group's.
 	isAbridged bool
 }
@@ -78,7 +80,12 @@ func (c *Checker) checkStanding(g *pipeline.Group) *surveyed {
 		f := &r.Findings[0]
 		s.kind, s.Standing = f.Kind, Standing{f.Severity, f.ExplainedBy, f.Kind.Onset(f.Severity, f.Since, f.SinceIsBound)}
 	}
-	s.isRevised = c.current.isRevised
+	d := &c.current
+	for i := 0; i < len(d.Findings) && s.Severity == engine.Warning; i++ {
+		s.findings = append(s.findings, gradedKind{d.Findings[i].Kind, d.Findings[i].Severity})
+	}
+	s.isRevised = d.isRevised
+	s.isAdvancing = d.lag != nil && !d.isRevised && !mayBeRevised(d.lag)
 	return s
 }
 

@@ -16,8 +16,16 @@ func (c *Checker) UpdateIncidents(current, wasCurrent map[int32]bool, visit func
 	var o incident.Observation
 	var blamed lockouts
 	defer blamed.publish(c)
+	earlier, lasting := c.swapWarnings()
+	c.survey()
 	for _, e := range c.ownGroups() {
 		g := e.group
+		if last := earlier.recall(c, g); last != nil && wasCurrent[g.Partition] {
+			if lasting[g] = last; visit != nil {
+				visit(g, last)
+			}
+			continue
+		}
 		needsText := !c.reuses || !wasCurrent[g.Partition] || unsettled[subject.OfGroup(g.ID)]
 		if e.isHealthy() && !needsText {
 			o = incident.Observation{Group: g.ID, Partition: g.Partition, At: c.shared.Now, Outcome: incident.Recovered, IsSteady: true,
@@ -41,6 +49,7 @@ func (c *Checker) UpdateIncidents(current, wasCurrent map[int32]bool, visit func
 			if v.Incidents.Observe(&o); current[g.Partition] && !wasCurrent[g.Partition] && !c.current.settings.Ignore {
 				v.Incidents.Reconstruct(c.current.past())
 			}
+			lasting.remember(c, &o)
 		}
 		if visit != nil {
 			visit(g, &o)

@@ -59,8 +59,11 @@ func (d *diagnosis) hasCollapsed(f engine.Finding, current combinedRates) bool {
 	if !isLate || factor*current.Consumed >= current.Produced {
 		return false
 	}
-	f.Kind, f.Rule = d.Rule.Kind, d.Rule
-	r := d.inquire(&f).rates
+	inquired := new(f) // otherwise f would be allocated in every call
+	inquired.Kind, inquired.Rule = d.Rule.Kind, d.Rule
+	q := d.inquire(inquired)
+	defer q.Memory.Release()
+	r := q.rates
 	return r.seconds > 0 && factor*r.consumed < r.before
 }
 

@@ -86,22 +86,3 @@ func (t *Topics) partition(number int32, p *image.Partition) api.Partition {
 
 // nodes returns a copy of ids. The partition that owns the original slice is overwritten later.
 func nodes(ids []kafka.NodeID) []kafka.NodeID { return append([]kafka.NodeID{}, ids...) }
-
-// Subscriptions returns the subscriptions of the groups that v is responsible for, limited to topic names from first
-// to last inclusive. The IDs are sorted.
-func Subscriptions(v *pipeline.View, first, last string) api.Subscriptions {
-	s := make(api.Subscriptions)
-	for g := range v.GroupsFrom("") {
-		if !v.Answers(g) {
-			continue
-		}
-		from, _ := slices.BinarySearch(g.SubscribedTopics, first)
-		for _, topic := range g.SubscribedTopics[from:] {
-			if topic > last {
-				break
-			}
-			s[topic] = append(s[topic], g.ID)
-		}
-	}
-	return s
-}

@@ -34,20 +34,71 @@ func NewTopicUsers(v *pipeline.View, commits diagnose.CommitsFunc, tracker *lag.
 	return &TopicUsers{view: v, commits: commits, tracker: tracker}
 }
 
-// OffsetsOnly maps the topics from first to last inclusive to the sorted IDs of the groups that have offsets in them, but do not
-// subscribe to them.
-func (u *TopicUsers) OffsetsOnly(first, last string) api.Subscriptions {
-	s := make(api.Subscriptions)
+// TopicIndex lists the topics that each group used when the index was made, in the order of the group IDs. It is immutable.
+type TopicIndex []indexedGroup
+
+type indexedGroup struct {
+	group  *pipeline.Group
+	topics []string // sorted
+}
+
+// Index reads the offsets of all groups once, for several calls of InRange.
+func (u *TopicUsers) Index() TopicIndex {
+	index := make(TopicIndex, 0, u.view.NumGroups())
 	for g := range u.view.GroupsFrom("") {
 		if !u.view.Answers(g) {
 			continue
 		}
+		topics := g.SubscribedTopics
+		if others := u.topicsWithOffsets(g, func(topic string) bool { return !subscribes(g, topic) }); len(others) > 0 {
+			topics = slices.Concat(topics, others)
+			slices.Sort(topics)
+		}
+		index = append(index, indexedGroup{g, topics})
+	}
+	return index
+}
+
+// InRange maps the topics from first to last inclusive to the sorted IDs of the groups that subscribe to them, and of the other groups
+// that have offsets in them.
+//
+// index may be nil, or from another view. It skips only unchanged groups, so the result can lack only a group's first offsets in a
+// topic that it does not subscribe to. TestTopicIndex compares the results with and without an index.
+func (u *TopicUsers) InRange(first, last string, index TopicIndex) (subscribed, offsetsOnly api.Subscriptions) {
+	subscribed, offsetsOnly = make(api.Subscriptions), make(api.Subscriptions)
+	for g := range u.view.GroupsFrom("") {
+		// The pointers are compared first, because reading an ID is a cache miss.
+		for len(index) > 0 && index[0].group != g && index[0].group.ID <= g.ID {
+			index = index[1:]
+		}
+		if len(index) > 0 && index[0].group == g {
+			topics := index[0].topics
+			if index = index[1:]; len(namesInRange(topics, first, last)) == 0 {
+				continue
+			}
+		}
+		if !u.view.Answers(g) {
+			continue
+		}
+		for _, topic := range namesInRange(g.SubscribedTopics, first, last) {
+			subscribed[topic] = append(subscribed[topic], g.ID)
+		}
 		isWanted := func(topic string) bool { return first <= topic && topic <= last && !subscribes(g, topic) }
 		for _, topic := range u.topicsWithOffsets(g, isWanted) {
-			s[topic] = append(s[topic], g.ID)
+			offsetsOnly[topic] = append(offsetsOnly[topic], g.ID)
 		}
 	}
-	return s
+	return subscribed, offsetsOnly
+}
+
+// namesInRange returns the part of a sorted list from first to last inclusive.
+func namesInRange(names []string, first, last string) []string {
+	from, _ := slices.BinarySearch(names, first)
+	end := from
+	for end < len(names) && names[end] <= last {
+		end++
+	}
+	return names[from:end]
 }
 
 // Use returns the value of [api.Group.UsesTopic], or "" if the group does not use the topic.

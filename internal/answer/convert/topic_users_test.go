@@ -37,7 +37,8 @@ func TestUnconsumedMessages(t *testing.T) {
 		w.Run(time.Minute)
 
 		users := NewTopicUsers(w.View(), w.AppendOffsets, w.Tracker)
-		require.Equal(t, api.Subscriptions{"orders": {"moved", "stopped"}, "grown": {"partial"}}, users.OffsetsOnly("e", "z"))
+		_, offsetsOnly := users.InRange("e", "z", nil)
+		require.Equal(t, api.Subscriptions{"orders": {"moved", "stopped"}, "grown": {"partial"}}, offsetsOnly)
 		require.Zero(t, users.lag, "reading every group's lag would triple the time of /v1/topics")
 		deleting := func(topic string) []api.UnconsumedMessages {
 			return users.Deleting([]whatif.Change{{Kind: whatif.DeleteTopic, Topic: topic}})[0].Groups
@@ -55,5 +56,36 @@ func TestUnconsumedMessages(t *testing.T) {
 		blind := deleting("denied")[0]
 		require.Nil(t, blind.Messages)
 		require.NotEmpty(t, blind.Problem)
+	})
+}
+
+// An index gives the same result as a scan, even after groups have been added or have changed their subscriptions.
+func TestTopicIndex(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := lagtest.New(t, nil)
+		topics := []string{"a", "b", "c"}
+		for _, name := range topics {
+			w.Topic(name, 0).Write(10)
+			w.Reader("running-"+name, name, 0)
+			w.Reader("stopped-"+name, name, 0).Leave()
+		}
+		leaving := w.Reader("leaving", "b", 0)
+		w.Run(time.Minute)
+		index := NewTopicUsers(w.View(), w.AppendOffsets, w.Tracker).Index()
+		leaving.Leave()
+		w.Reader("new", "c", 0)
+		w.Reader("stopped-a", "c", 0)
+		w.Run(time.Minute)
+
+		users := NewTopicUsers(w.View(), w.AppendOffsets, w.Tracker)
+		for i, first := range topics {
+			for _, last := range topics[i:] {
+				wantSubscribed, wantOffsetsOnly := users.InRange(first, last, nil)
+				subscribed, offsetsOnly := users.InRange(first, last, index)
+				require.Len(t, offsetsOnly, int(last[0]-first[0])+1)
+				require.Equal(t, wantSubscribed, subscribed)
+				require.Equal(t, wantOffsetsOnly, offsetsOnly)
+			}
+		}
 	})
 }

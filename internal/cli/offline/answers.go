@@ -77,8 +77,8 @@ func (f *Files) Topics(context.Context) (iter.Seq[api.Topic], *api.Completeness,
 			return
 		}
 		last := all[len(all)-1].Name()
-		describe, subscriptions := convert.NewTopics(f.view), convert.Subscriptions(f.view, "", last)
-		offsetsOnly := convert.NewTopicUsers(f.view, f.commits, nil).OffsetsOnly("", last)
+		describe := convert.NewTopics(f.view)
+		subscriptions, offsetsOnly := convert.NewTopicUsers(f.view, f.commits, nil).InRange("", last, nil)
 		for _, t := range all {
 			one := describe.Topic(t, subscriptions[t.Name()])
 			one.OffsetsOnlyGroups = offsetsOnly[t.Name()]

@@ -116,7 +116,8 @@ func TestResultsMatchSidecar(t *testing.T) {
 	requireSameJSON(t, want, got)
 
 	var topics []*api.Topic
-	describe, subscriptions := convert.NewTopics(v), convert.Subscriptions(v, "", "\xff")
+	describe := convert.NewTopics(v)
+	subscriptions, _ := convert.NewTopicUsers(v, nil, nil).InRange("", "\xff", nil)
 	for _, name := range []string{"__consumer_offsets", "orders"} {
 		topic, ok := v.Image.Topics().ByName(name)
 		require.True(t, ok)

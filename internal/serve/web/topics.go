@@ -150,13 +150,28 @@ func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic
 	return all
 }
 
+// topicListing is the progress of a list of topics: its previous page ended with the topic named last.
+type topicListing struct {
+	last  string
+	index convert.TopicIndex
+}
+
+var topicListings carry[topicListing]
+
 // ownUsers returns this sidecar's groups that use the topics from first to last inclusive.
 func (s *Server) ownUsers(v *pipeline.View, first, last string) *api.SubscriptionList {
-	return &api.SubscriptionList{
-		Topics:       convert.Subscriptions(v, first, last),
-		OffsetsOnly:  s.topicUsers(v).OffsetsOnly(first, last),
-		Completeness: convert.Completeness(v, s.o.Now()),
+	users := s.topicUsers(v)
+	var index convert.TopicIndex
+	if isPage := first != last; isPage {
+		previous := topicListings.take()
+		if index = previous.index; index == nil || first <= previous.last { // a new list must see the latest commits
+			index = users.Index()
+		}
+		topicListings.keep(topicListing{last, index})
 	}
+	out := &api.SubscriptionList{Completeness: convert.Completeness(v, s.o.Now())}
+	out.Topics, out.OffsetsOnly = users.InRange(first, last, index)
+	return out
 }
 
 func (s *Server) topicUsers(v *pipeline.View) *convert.TopicUsers {

@@ -9,9 +9,11 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/platform/textfile"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/internal/whatif/safety"
@@ -33,6 +35,25 @@ type whatifDetails struct {
 	Copying         *api.Copying
 	EmptyPartitions map[string]int
 }
+
+// simulation is a plan together with its effect on the partitions, which takes several passes over all of them.
+type simulation struct {
+	inputs planInputs
+	plan   *whatif.Plan
+	harm   api.Harm
+}
+
+// planInputs identifies what a plan is computed from. It names the parts of the image, because each NoOpRecord replaces the whole.
+type planInputs struct {
+	request       string
+	features      *image.FeaturesImage
+	cluster       *image.ClusterImage
+	topics        *image.TopicsImage
+	configs       *image.ConfigurationsImage
+	brokerConfigs *brokerconfig.Told
+}
+
+var simulations carry[simulation]
 
 // whatif handles /v1/whatif, which takes a list of changes and returns the groups that they affect. The request is also
 // sent to the peers, each of which responds for the groups that it serves.
@@ -57,10 +78,16 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	plan, err := s.newPlan(v, changes)
-	if err != nil {
-		return err
+	m := v.Image
+	simulated, inputs := simulations.take(), planInputs{string(body), m.Features(), m.Cluster(), m.Topics(), m.Configs(), v.BrokerConfigs}
+	isCarried := p.hasAfter && simulated.inputs == inputs
+	if !isCarried {
+		simulated = simulation{inputs: inputs}
+		if simulated.plan, err = s.newPlan(v, changes); err != nil {
+			return err
+		}
 	}
+	plan := simulated.plan
 	asked := s.peers.forward(r, v, peerRequest{path: r.URL.EscapedPath(), query: q, body: body, bytes: p.bytes})
 	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) {
 		prediction, concerned := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer})
@@ -75,9 +102,12 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	}
 	own.Completeness = convert.Completeness(v, s.o.Now())
 	own.Missing = append(own.Missing, s.hiddenByACLs(v)...)
+	if !isCarried {
+		simulated.harm = convert.Harm(v, plan)
+	}
 	parts := []*groupList{own}
 	details := map[kafka.NodeID]*whatifDetails{v.NodeID: {
-		Harm: convert.Harm(v, plan), Examined: convert.Examined(v), DeletedTopics: s.topicUsers(v).Deleting(changes),
+		Harm: simulated.harm, Examined: convert.Examined(v), DeletedTopics: s.topicUsers(v).Deleting(changes),
 	}}
 	if !p.hasAfter {
 		s.measurePlan(r, v, plan, changes, details[v.NodeID])
@@ -106,6 +136,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		}))
 	}
 	partial := len(page.Missing)+len(page.Loading)+len(page.NotCurrent) > 0
+	harm.Outages = slices.Clone(harm.Outages) // the next page may own the original by the time this one is written
 	for i := range harm.Outages {
 		harm.Outages[i].Summary = safety.OutageSummary(&harm.Outages[i], examined, !partial && !isLocal(r))
 	}
@@ -123,6 +154,9 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		}
 		s.mergeFacts(r, v, &facts, details, roles.Cluster.Broker)
 		out.Safety, out.Copying = safety.Decide(&facts), facts.Copying
+	}
+	if out.Next != "" || isLocal(r) { // a peer's last page need not be the client's
+		simulations.keep(simulated)
 	}
 	writeJSON(w, http.StatusOK, out)
 	return nil

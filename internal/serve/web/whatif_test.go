@@ -3,10 +3,12 @@ package web
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -42,5 +44,40 @@ func TestDeletedTopicListsTheStoppedGroupsOfAllSidecars(t *testing.T) {
 		}
 		require.Equal(t, []api.DeletedTopic{{Topic: "orders", Groups: want}}, deleted())
 		require.Equal(t, ids, decode[api.OneTopic](t, s.sidecars[1].get("/v1/topics/orders")).OffsetsOnlyGroups)
+	})(t)
+}
+
+func TestLaterPagesReuseThePlanUntilItsInputsChange(t *testing.T) {
+	inBubble(func(t *testing.T) {
+		s := manySidecars(t, 1, nil)
+		s.metadata(`UnfenceBrokerRecord {"id":1,"epoch":1}`, `TopicRecord {"name":"orders","topicId":"$1"}`,
+			`PartitionRecord {"topicId":"$1","partitionId":0,"replicas":[1],"isr":[1],"leader":1}`)
+		for _, id := range []string{"a", "b", "c"} {
+			s.groups(0, fmt.Sprintf(`5 {"groupId":%q,"memberId":"m"} {"subscribedTopicNames":["orders"]}`, id),
+				fmt.Sprintf(`3 {"groupId":%q} {"epoch":1,"metadataHash":"$hash orders"}`, id))
+		}
+		const grow, remove = `[{"kind":"addPartitions","topic":"orders","partitions":5}]`, `[{"kind":"deleteTopic","topic":"orders"}]`
+		secondPage := func(plan string) api.Whatif[api.Prediction] {
+			return decode[api.Whatif[api.Prediction]](t, s.sidecars[1].post("/v1/whatif?limit=1&after="+newToken("a"), plan))
+		}
+		keptPlan := func() *whatif.Plan { return simulations.kept.Load().plan }
+
+		want := secondPage(grow)
+		require.Len(t, want.Groups, 1)
+		kept := keptPlan()
+		require.Equal(t, want, secondPage(grow))
+		s.metadata(`NoOpRecord {}`)
+		secondPage(grow)
+		require.Same(t, kept, keptPlan())
+
+		s.metadata(`PartitionRecord {"topicId":"$1","partitionId":1,"replicas":[1],"isr":[1],"leader":1}`)
+		secondPage(grow)
+		require.NotSame(t, kept, keptPlan())
+		kept = keptPlan()
+		secondPage(remove)
+		require.NotSame(t, kept, keptPlan())
+
+		time.Sleep(carryTime + time.Second)
+		require.Nil(t, simulations.kept.Load())
 	})(t)
 }

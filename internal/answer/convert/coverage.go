@@ -31,11 +31,19 @@ func Coverage(v *pipeline.View, group string, now time.Time) *api.Coverage {
 	if only, _ := v.PartitionOf(group); group != "" {
 		maps.DeleteFunc(since, func(number int32, _ int64) bool { return number != only })
 	}
-	for newest := range v.NewestRebalances() {
-		list := v.Rebalances(newest.Group)
-		if at, listed := since[newest.ID.Partition]; listed && (group == "" || newest.Group == group) &&
-			len(list) >= rebalance.DefaultLimits.PerGroup {
-			since[newest.ID.Partition] = max(at, list[len(list)-1].StartedAt)
+	addLimit := func(list []*rebalance.Rebalance) {
+		if len(list) < rebalance.DefaultLimits.PerGroup {
+			return
+		}
+		if at, listed := since[list[0].ID.Partition]; listed {
+			since[list[0].ID.Partition] = max(at, list[len(list)-1].StartedAt)
+		}
+	}
+	if group != "" {
+		addLimit(v.Rebalances(group))
+	} else {
+		for newest := range v.NewestRebalances() {
+			addLimit(v.Rebalances(newest.Group))
 		}
 	}
 	c := merge.NewCoverage(v.ChangesSince, since)

@@ -18,11 +18,13 @@ func (s *Server) advice(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.pageOfGroups(w, aboutSelectedGroup(r, q), q, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
-		if !q.Has("group") || q.Get("group") == g.ID {
-			if one := convert.GroupAdvice(v, g, since); one != nil {
-				return one, one.ReadAt
-			}
+	var only *string
+	if q.Has("group") {
+		only = new(q.Get("group"))
+	}
+	return s.pageOfGroups(w, aboutSelectedGroup(r, q), q, only, func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+		if one := convert.GroupAdvice(v, g, since); one != nil {
+			return one, one.ReadAt
 		}
 		return nil, api.ReadAt{}
 	})

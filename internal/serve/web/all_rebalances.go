@@ -82,11 +82,10 @@ func (p *rebalanceListQuery) own(v *pipeline.View) (out part[api.Rebalance], err
 		}
 	}
 	sorting.Func(held, func(a, b *rebalance.Rebalance) int {
-		return cmp.Or(
-			cmp.Compare(b.StartedAt, a.StartedAt),
-			cmp.Compare(b.Epoch, a.Epoch),
-			cmp.Compare(b.ID.String(), a.ID.String()),
-		)
+		if order := cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.Epoch, a.Epoch)); order != 0 {
+			return order // formatting the IDs would take most of the time
+		}
+		return cmp.Compare(b.ID.String(), a.ID.String())
 	})
 	for _, r := range held {
 		one := convert.Rebalance(v, r)

@@ -137,7 +137,7 @@ func (s *Server) pageOfSelected(w http.ResponseWriter, r *http.Request, q url.Va
 	if err != nil {
 		return err
 	}
-	return s.pageOfGroups(w, r, q, describeSelected)
+	return s.pageOfGroups(w, r, q, nil, describeSelected)
 }
 
 // selectGroups returns a function that describes a group if it matches the filter and the selector in q.
@@ -149,7 +149,18 @@ func (s *Server) selectGroups(r *http.Request, q url.Values, filter *groupfilter
 		return nil, err
 	}
 	checker, users, topic := s.pageChecker(), s.topicUsers(viewOf(r)), q.Get("topic")
+	var unverified map[*pipeline.Group]bool     // nil if any group may be selected
+	if selector.NeedsProblem() && topic == "" { // with a topic, too few groups are checked to pay for the triage
+		list, _ := checker(viewOf(r)).Triage()
+		unverified = make(map[*pipeline.Group]bool, len(list))
+		for _, g := range list {
+			unverified[g] = true
+		}
+	}
 	return func(v *pipeline.View, g *pipeline.Group) (any, api.ReadAt) {
+		if unverified != nil && !unverified[g] {
+			return nil, api.ReadAt{}
+		}
 		usesTopic := ""
 		if topic != "" {
 			usesTopic = users.Use(g, topic)
@@ -167,12 +178,15 @@ func (s *Server) selectGroups(r *http.Request, q url.Values, filter *groupfilter
 	}, nil
 }
 
-// pageOfGroups writes one page of groups, merged from all sidecars. The describe argument is documented on ownGroups.
-func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Values, describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt)) error {
+// pageOfGroups writes one page of groups, merged from all sidecars. See page for only, and ownGroups for describe.
+func (s *Server) pageOfGroups(w http.ResponseWriter, r *http.Request, q url.Values, only *string,
+	describe func(*pipeline.View, *pipeline.Group) (any, api.ReadAt),
+) error {
 	p, err := parsePage(q)
 	if err != nil {
 		return err
 	}
+	p.only = only
 	merged, err := s.mergePage(r, r.URL.EscapedPath(), q, p, describe)
 	if err != nil {
 		return err

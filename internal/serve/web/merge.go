@@ -30,7 +30,14 @@ type encodedGroup struct {
 // group and the offsets that it reflects, or nil to skip the group.
 func ownGroups(v *pipeline.View, p page, describe func(*pipeline.Group) (any, api.ReadAt)) (*groupList, error) {
 	out, bytes := &groupList{broker: v.NodeID}, 0
-	for g := range v.GroupsFrom(p.after) {
+	from := p.after
+	if p.only != nil {
+		from = max(from, *p.only)
+	}
+	for g := range v.GroupsFrom(from) {
+		if p.only != nil && g.ID != *p.only {
+			break
+		}
 		if p.hasAfter && g.ID == p.after || !v.Answers(g) {
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/record"
 	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/test/harness/webtest"
@@ -26,14 +27,26 @@ type cluster struct {
 	partitions int
 	tracker    *lag.Tracker
 	began      time.Time
-	hash       int64
+	// topicOf returns the topic that a group consumes.
+	topicOf func(group string) topic
+}
+
+// topic is a topic together with the hash of a group that subscribes to it.
+type topic struct {
+	name string
+	id   kafka.TopicID
+	hash int64
 }
 
 // writeRate is the number of messages that each partition receives per second.
 const writeRate = 100
 
-func newCluster(tb testing.TB, partitions int) *cluster {
-	c := &cluster{Cluster: webtest.New(tb, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode}), tb: tb, partitions: partitions}
+func emptyLogs(tb testing.TB) *webtest.Cluster {
+	return webtest.New(tb, pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode})
+}
+
+func newCluster(tb testing.TB, logs *webtest.Cluster, partitions int) *cluster {
+	c := &cluster{Cluster: logs, tb: tb, partitions: partitions}
 	const partition = `PartitionRecord {"topicId":"$%d","partitionId":%d,"replicas":[1],"isr":[1],"leader":1}`
 	lines := []string{
 		`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`,
@@ -44,7 +57,8 @@ func newCluster(tb testing.TB, partitions int) *cluster {
 		lines = append(lines, fmt.Sprintf(partition, 1, p))
 	}
 	c.Metadata(lines...)
-	c.began, c.hash = c.Now(), c.Hash("orders")
+	orders := topic{"orders", webtest.TopicID(1), c.Hash("orders")}
+	c.began, c.topicOf = c.Now(), func(string) topic { return orders }
 	c.tracker = lag.New(lag.Options{Pipeline: c.Pipeline, Now: c.Now, Source: c.ends})
 	return c
 }
@@ -82,9 +96,10 @@ func (c *cluster) consume(broken, healthy []string) {
 func (c *cluster) commit(ids []string, first int, offset int64) {
 	var lines []string
 	for _, id := range ids {
+		t := c.topicOf(id)
 		for p := first; p < c.partitions; p++ {
-			lines = append(lines, fmt.Sprintf(`1 {"group":%q,"topic":"orders","partition":%d} {"offset":%d,"commitTimestamp":%d,"topicId":"$1"}`,
-				id, p, offset, c.Now().UnixMilli()))
+			lines = append(lines, fmt.Sprintf(`1 {"group":%q,"topic":%q,"partition":%d} {"offset":%d,"commitTimestamp":%d,"topicId":%q}`,
+				id, t.name, p, offset, c.Now().UnixMilli(), t.id))
 		}
 	}
 	if lines != nil {
@@ -98,31 +113,43 @@ func (c *cluster) settle() {
 	c.Metadata(`NoOpRecord {}`)
 }
 
+// sweep diagnoses all groups and updates their incidents, as an instance does every few seconds.
+func (c *cluster) sweep() {
+	diagnose.NewChecker(c.View(), c.Now(), c.AppendOffsets, c.tracker).WithReuse().UpdateIncidents(nil)
+}
+
 // manyGroups returns a cluster with n groups, of which 100 are broken. Each has one member, one rebalance and two partitions, and
 // one in five is classic.
 func manyGroups(tb testing.TB, n int) *cluster {
-	c := newCluster(tb, 2)
+	c := newCluster(tb, emptyLogs(tb), 2)
 	var ids []string
 	for i := range n {
 		ids = append(ids, fmt.Sprintf("group-%06d", n-1-i)) // the last group keeps its rebalance
 	}
-	for some := range slices.Chunk(ids, n/100) {
-		var lines []string
-		for i, id := range some {
-			g := &group{cluster: c, id: id, assignor: []string{4: "range"}[i%5]}
-			lines = append(lines, slices.Concat(g.rebalance(0, 1)...)...)
-		}
-		c.Groups(0, lines...)
-	}
+	c.join(ids)
 	c.consume(ids[n-100:], ids[:n-100])
 	c.settle()
 	return c
 }
 
+// join creates groups with one member each, in 100 batches. One in five is classic.
+func (c *cluster) join(ids []string) {
+	created := 0
+	for some := range slices.Chunk(ids, len(ids)/100) {
+		var lines []string
+		for _, id := range some {
+			g := &group{cluster: c, id: id, assignor: []string{4: "range"}[created%5]}
+			lines = append(lines, slices.Concat(g.rebalance(0, 1)...)...)
+			created++
+		}
+		c.Groups(0, lines...)
+	}
+}
+
 // largeGroup returns a cluster with one group of n members and ten partitions per member. All members join together, one
 // leaves, one joins, and then half of them are replaced. The last rebalance of a KIP-848 group is still in progress.
 func largeGroup(tb testing.TB, n int, assignor string) *cluster {
-	g := &group{cluster: newCluster(tb, 10*n), id: largeID, assignor: assignor}
+	g := &group{cluster: newCluster(tb, emptyLogs(tb), 10*n), id: largeID, assignor: assignor}
 	write := func(batches [][]string) {
 		for _, lines := range batches {
 			if len(lines) > 0 {
@@ -197,12 +224,13 @@ func (g *group) rebalance(first, end int) [][]string {
 // and the final assignments.
 func (g *group) reconcile(left []member, before map[int][]int32, kept func(*member) []int32) [][]string {
 	g.epoch++
+	t := g.topicOf(g.id)
 	key := func(m *member) string { return fmt.Sprintf(`{"groupId":%q,"memberId":%q}`, g.id, m.id()) }
 	list := func(partitions []int32) string {
 		if len(partitions) == 0 {
 			return "[]"
 		}
-		return fmt.Sprintf(`[{"topicId":"$1","partitions":%s}]`, g.json(partitions))
+		return fmt.Sprintf(`[{"topicId":%q,"partitions":%s}]`, t.id, g.json(partitions))
 	}
 	current := func(m *member, epoch, state int, assigned, revoking []int32) string {
 		return fmt.Sprintf(`8 %s {"memberEpoch":%d,"state":%d,"assignedPartitions":%s,"partitionsPendingRevocation":%s}`,
@@ -217,8 +245,8 @@ func (g *group) reconcile(left []member, before map[int][]int32, kept func(*memb
 		keeps := kept(&m)
 		if before[m.number] == nil {
 			bump = append(bump, fmt.Sprintf(
-				`5 %s {"clientId":"consumer-1","clientHost":%q,"subscribedTopicNames":["orders"],"rebalanceTimeoutMs":300000}`,
-				key(&m), m.host()))
+				`5 %s {"clientId":"consumer-1","clientHost":%q,"subscribedTopicNames":[%q],"rebalanceTimeoutMs":300000}`,
+				key(&m), m.host(), t.name))
 		}
 		targets = append(targets, fmt.Sprintf(`7 %s {"topicPartitions":%s}`, key(&m), list(m.partitions)))
 		lost := slices.DeleteFunc(slices.Clone(before[m.number]), func(p int32) bool { return slices.Contains(keeps, p) })
@@ -230,7 +258,7 @@ func (g *group) reconcile(left []member, before map[int][]int32, kept func(*memb
 		}
 		assigned = append(assigned, current(&m, g.epoch, stable, m.partitions, nil))
 	}
-	bump = append(bump, fmt.Sprintf(`3 {"groupId":%q} {"epoch":%d,"metadataHash":%d}`, g.id, g.epoch, g.hash))
+	bump = append(bump, fmt.Sprintf(`3 {"groupId":%q} {"epoch":%d,"metadataHash":%d}`, g.id, g.epoch, t.hash))
 	targets = append(targets, fmt.Sprintf(`6 {"groupId":%q} {"assignmentEpoch":%d}`, g.id, g.epoch))
 	return [][]string{append(bump, targets...), notified, revoked, assigned}
 }
@@ -243,14 +271,15 @@ func (g *group) generation(owned, assigned func(*member) []int32) string {
 		ProtocolType: "consumer", Generation: int32(g.epoch), Protocol: &g.assignor, Leader: new(g.members[0].id()),
 		CurrentStateTimestamp: g.Now().UnixMilli(),
 	}
-	orders := func(partitions []int32) []record.ProtocolTopicPartitions {
-		return []record.ProtocolTopicPartitions{{Topic: "orders", Partitions: partitions}}
+	name := g.topicOf(g.id).name
+	list := func(partitions []int32) []record.ProtocolTopicPartitions {
+		return []record.ProtocolTopicPartitions{{Topic: name, Partitions: partitions}}
 	}
 	for _, m := range g.members {
-		s := record.ConsumerProtocolSubscription{Topics: []string{"orders"}, OwnedPartitions: orders(owned(&m))}
+		s := record.ConsumerProtocolSubscription{Topics: []string{name}, OwnedPartitions: list(owned(&m))}
 		subscription, err := s.Append([]byte{0, version}, version)
 		require.NoError(g.tb, err)
-		a := record.ConsumerProtocolAssignment{AssignedPartitions: orders(assigned(&m))}
+		a := record.ConsumerProtocolAssignment{AssignedPartitions: list(assigned(&m))}
 		assignment, err := a.Append([]byte{0, version}, version)
 		require.NoError(g.tb, err)
 		v.Members = append(v.Members, record.MemberMetadata{

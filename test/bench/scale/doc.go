@@ -6,4 +6,6 @@
 //
 // Times are the CPU time of the server and the client together, as the median of five runs that alternate between the
 // sizes. They exclude garbage collection, because both clusters share one heap; the allocated bytes stand in for it.
+//
+// BenchmarkGrowth instead measures every route, command and MCP tool at three sizes. See test/bench/README.md.
 package scale

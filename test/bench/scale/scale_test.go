@@ -21,8 +21,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/serve/web"
+	"github.com/kraftside/kraftside/telemetry"
 	"github.com/kraftside/kraftside/test/bench/process"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -73,8 +74,14 @@ type sidecar struct {
 }
 
 func serve(c *cluster) *sidecar {
+	tracker, cache := func() *lag.Tracker { return c.tracker }, new(health.Cache)
+	meter, err := telemetry.NewMeter(telemetry.Options{
+		View: c.View, Commits: c.AppendOffsets, Now: c.Now, Lag: tracker, Health: cache, Stats: c.Stats,
+		ClusterID: func() string { return "" }, Ready: func() bool { return true },
+	})
+	require.NoError(c.tb, err)
 	handler, err := web.New(web.Options{
-		View: c.View, Commits: c.AppendOffsets, Now: c.Now, Lag: func() *lag.Tracker { return c.tracker },
+		View: c.View, Commits: c.AppendOffsets, Now: c.Now, Lag: tracker, Health: cache, Metrics: meter.Handler(),
 	})
 	require.NoError(c.tb, err)
 	server := httptest.NewServer(handler)
@@ -82,8 +89,12 @@ func serve(c *cluster) *sidecar {
 	return &sidecar{c.tb, server.URL, c}
 }
 
-func (s *sidecar) get(path string) []byte {
-	response, err := http.Get(s.url + "/v1/" + path)
+func (s *sidecar) get(path string) []byte { return s.send(http.MethodGet, "/v1/"+path, "") }
+
+func (s *sidecar) send(method, path, content string) []byte {
+	request, err := http.NewRequest(method, s.url+path, strings.NewReader(content))
+	require.NoError(s.tb, err)
+	response, err := http.DefaultClient.Do(request)
 	require.NoError(s.tb, err)
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
@@ -92,10 +103,10 @@ func (s *sidecar) get(path string) []byte {
 	return body
 }
 
-// request sends a GET request, follows its pages if it has a limit, and returns the size of the responses.
-func (s *sidecar) request(path string) (bytes int) {
+// request sends a request, follows its pages if it has a limit, and returns the size of the responses.
+func (s *sidecar) request(method, path, content string) (bytes int) {
 	for after := ""; ; {
-		body := s.get(path + after)
+		body := s.send(method, path+after, content)
 		bytes += len(body)
 		var page struct{ Next string }
 		if strings.Contains(path, "limit=") {
@@ -122,7 +133,6 @@ type cost struct {
 }
 
 func measure(run func() (bytes int)) cost {
-	runtime.GC()
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -163,6 +173,7 @@ func compare(b *testing.B, n int, build func(testing.TB, int) *cluster) {
 		var costs [2][]cost
 		for range 5 {
 			for i, s := range sidecars {
+				runtime.GC()
 				costs[i] = append(costs[i], measure(func() int { return run(s) }))
 			}
 		}
@@ -177,15 +188,14 @@ func compare(b *testing.B, n int, build func(testing.TB, int) *cluster) {
 		"status", "timeline", "summaries?severity=critical,warning", "summaries?limit=1000", "summaries?verdict=stale", "explanation?group=" + largeID,
 		"timeline?group=" + largeID, "coverage?group=" + largeID, "advice?group=" + largeID,
 	} {
-		row("/v1/"+path, func(s *sidecar) int { return s.request(path) })
+		row("/v1/"+path, func(s *sidecar) int { return s.request(http.MethodGet, "/v1/"+path, "") })
 	}
 	for _, args := range []string{"status", "explain " + largeID} {
 		row("kraftside "+args, func(s *sidecar) int { return s.command(binary, args) })
 	}
 	row("one lag round", func(s *sidecar) int { return s.cluster.tracker.Round(b.Context()) })
 	row("one sweep for incidents and alerts", func(s *sidecar) int {
-		c := s.cluster
-		diagnose.NewChecker(c.View(), c.Now(), c.AppendOffsets, c.tracker).WithReuse().UpdateIncidents(nil)
+		s.cluster.sweep()
 		return 1
 	})
 	fmt.Fprintln(out, "generate and replay the logs\t"+pair(float64(built[0]), float64(built[1]), 1e6))

@@ -97,30 +97,41 @@ func (c *Config) Readable() error {
 // Load reads and validates the configuration. The flags must already be parsed, and environ has the format of
 // os.Environ. The error has one line per problem.
 func (l *Loader) Load(environ []string) (*Config, error) {
-	c, _, err := l.load(environ)
-	return c, err
+	c, origins, err := l.read(environ)
+	if err != nil {
+		return nil, err // skip validation: conflicts may be due to the values that failed to parse
+	}
+	if err := c.derive(origins); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// derive fills in the settings that depend on others, and validates the result.
+func (c *Config) derive(origins map[string]Origin) error {
+	c.complete()
+	_, offsetsSourceSet := origins["offsets.source"]
+	c.completePolling(offsetsSourceSet)
+	return c.Validate()
 }
 
 // load is like Load, but also returns the origin of each value.
 func (l *Loader) load(environ []string) (*Config, map[string]Origin, error) {
 	c, origins, err := l.read(environ)
 	if err != nil {
-		return nil, nil, err // skip validation: conflicts may be due to the values that failed to parse
+		return nil, nil, err
 	}
 	before := make(map[string]string)
 	for _, s := range c.settings() {
 		before[s.key] = shown(s.value)
 	}
-	c.complete()
-	_, offsetsSourceSet := origins["offsets.source"]
-	c.completePolling(offsetsSourceSet)
+	if err := c.derive(origins); err != nil {
+		return nil, nil, err
+	}
 	for _, s := range c.settings() {
 		if shown(s.value) != before[s.key] {
 			origins[s.key] = Origin{From: FromSettings}
 		}
-	}
-	if err := c.Validate(); err != nil {
-		return nil, nil, err
 	}
 	return c, origins, nil
 }

@@ -11,8 +11,8 @@ import (
 type sorted[K cmp.Ordered, V any] interface {
 	Len() int
 	Get(key K) (V, bool)
-	Set(key K, value V) (V, bool)
-	Delete(key K) (V, bool)
+	Set(key K, value V)
+	Delete(key K)
 	Scan(yield func(K, V) bool)
 	Ascend(from K, yield func(K, V) bool)
 	Descend(from K, yield func(K, V) bool)
@@ -20,8 +20,31 @@ type sorted[K cmp.Ordered, V any] interface {
 	fork() sorted[K, V]
 }
 
-type sharing[K cmp.Ordered, V any] struct{ *btree.Map[K, V] }
+// sharing stores its values as any, because each further instantiation of btree.Map adds 50 kB to the sidecar's binary.
+type sharing[K cmp.Ordered, V any] struct{ tree *btree.Map[K, any] }
 
-func (s sharing[K, V]) fork() sorted[K, V] { return sharing[K, V]{s.Copy()} }
+func newSorted[K cmp.Ordered, V any]() sorted[K, V] { return sharing[K, V]{new(btree.Map[K, any])} }
 
-func newSorted[K cmp.Ordered, V any]() sorted[K, V] { return sharing[K, V]{&btree.Map[K, V]{}} }
+func (s sharing[K, V]) Len() int { return s.tree.Len() }
+
+func (s sharing[K, V]) Get(key K) (V, bool) {
+	stored, _ := s.tree.Get(key)
+	value, exists := stored.(V)
+	return value, exists
+}
+
+func (s sharing[K, V]) Set(key K, value V) { s.tree.Set(key, value) }
+
+func (s sharing[K, V]) Delete(key K) { s.tree.Delete(key) }
+
+func (s sharing[K, V]) Scan(yield func(K, V) bool) { s.tree.Scan(typed(yield)) }
+
+func (s sharing[K, V]) Ascend(from K, yield func(K, V) bool) { s.tree.Ascend(from, typed(yield)) }
+
+func (s sharing[K, V]) Descend(from K, yield func(K, V) bool) { s.tree.Descend(from, typed(yield)) }
+
+func (s sharing[K, V]) fork() sorted[K, V] { return sharing[K, V]{s.tree.Copy()} }
+
+func typed[K, V any](yield func(K, V) bool) func(K, any) bool {
+	return func(key K, value any) bool { return yield(key, value.(V)) }
+}

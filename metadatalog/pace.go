@@ -19,11 +19,11 @@ const (
 	paceWindow     = 6 * time.Second
 )
 
-// tailInterval is the polling interval once the tail is caught up. The active controller writes a NoOpRecord every 500
-// ms, so continuous long polling would get two responses in that time, one for the record and one for its commit. This
-// interval adds 0.4 s of latency on average, but leaves enough of the request budget to look for a new leader
-// immediately.
-const tailInterval = 800 * time.Millisecond
+// tailInterval is the polling interval once the tail is caught up. The active controller writes a NoOpRecord every 500 ms, so
+// continuous long polling would get two responses in that time, one for the record and one for its commit. This interval adds 0.5 s of
+// latency on average, but leaves enough of the request budget to look for a new leader immediately. Pages do not wait for it, because
+// each fetch comes just before the periodic tasks.
+const tailInterval = time.Second
 
 // These constants bound the backoff after a failure; see pause.Backoff.
 const (
@@ -116,7 +116,7 @@ func (p *pace) settle(v outcome, advanced, roundFailed bool) {
 		}
 	case caughtUp:
 		p.failures = 0
-		p.notBefore = sent.Add(tailInterval)
+		p.notBefore = pause.Align(sent.Add(tailInterval)).Add(-pause.Lead)
 	case tryNext, stuck:
 		if v == stuck || roundFailed {
 			p.notBefore = now.Add(p.backoff())

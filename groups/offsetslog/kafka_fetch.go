@@ -211,6 +211,9 @@ func (k *Kafka) fetched(
 	for _, p := range k.partitions {
 		isCaughtUp = isCaughtUp && !(p.leader == b.id && p.behind)
 	}
+	if isCaughtUp && bytes < busyBytes && cap(k.records) > partitionBytes/2 {
+		k.records = nil // it has grown during a load
+	}
 	switch {
 	case again && resp.ThrottleMillis == 0:
 		b.notBefore = time.Time{}
@@ -220,7 +223,7 @@ func (k *Kafka) fetched(
 		b.notBefore = later(b.notBefore, b.sent.Add(cmp.Or(wait, maxWait)))
 	case isCaughtUp && b.onlyCommits >= steadyResponses:
 		// Fetch just before the periodic tasks run, so that consumer lag is computed from recent commits.
-		b.notBefore = later(b.notBefore, pause.Align(b.sent.Add(commitsInterval)).Add(-tailInterval))
+		b.notBefore = later(b.notBefore, pause.Align(b.sent.Add(commitsInterval)).Add(-pause.Lead))
 	case isCaughtUp && bytes >= busyBytes:
 		b.notBefore = later(b.notBefore, b.sent.Add(busyInterval))
 	}

@@ -355,30 +355,13 @@ func routes(s *schemas) []route {
 			},
 		},
 		{
-			pattern: "GET /v1/alert-claims", id: "getAlertClaims", tag: "Peers", summary: "Get the alerts that a peer may send",
-			description: "Sidecars use this route to send one notification for a problem of several groups. The response is in an " +
-				"internal format.",
-			content: openapi3.NewContentWithJSONSchema(openapi3.NewArraySchema().WithItems(openapi3.NewObjectSchema())),
-		},
-		{
-			pattern: "GET /v1/alert-records", id: "getAlertRecords", tag: "Peers", summary: "Get the alerts that a peer knows to have been sent",
-			description: "Sidecars use this route to continue a group's alert after a coordinator move. The response is in an " +
-				"internal format, and is empty if the instance sends no notifications.",
-			content: openapi3.NewContentWithJSONSchema(openapi3.NewObjectSchema()),
-		},
-		{
-			pattern: "GET /v1/readings", id: "getReadings", tag: "Peers", summary: "Get what a peer has read about the brokers",
-			description: "Sidecars use this route to share the state of their brokers' disks, logs and listeners. The response is in an " +
-				"internal format.",
-			content: openapi3.NewContentWithJSONSchema(openapi3.NewObjectSchema()),
-		},
-		{
-			pattern: "POST /v1/traffic", id: "getTraffic", tag: "Peers", summary: "Get a peer's high watermarks or topic baselines",
-			description: "Sidecars use this route to learn the traffic of all topics. Both bodies are CBOR documents in an internal format.",
-			content:     textContent("application/cbor"),
+			pattern: "GET /v1/snapshot", id: "getSnapshot", tag: "Peers", summary: "Get the state that a peer shares",
+			description: "Sidecars use this route to share what they have read about their brokers, the traffic of the topics, and the " +
+				"alerts that they may send or have sent. Its parameters and its response, a CBOR document, are in an internal format.",
+			content: textContent("application/cbor"),
 			failures: map[int]string{
-				400: "`badRequest`: the body is malformed, or the instance does not watch the traffic.",
-				404: "`notFound`: the instance has no local broker.",
+				400: "`badRequest`: a parameter is malformed, or the instance does not watch the traffic.",
+				404: "`notFound`: the traffic is requested, and the instance has no local broker.",
 			},
 		},
 		{

@@ -179,7 +179,6 @@ make the pod Burstable, which outranks BestEffort controllers for CPU time. Take
 */}}
 {{- define "kraftside.bestEffortEnv" -}}
 - {name: SIDECAR_MEMORY_LIMIT, value: {{ include "kraftside.mebibytes" . }}MiB}
-- {name: GOMAXPROCS, value: "2"}
 {{- end -}}
 
 {{/*

@@ -19,6 +19,8 @@ import (
 const (
 	// confirmAfter is how long this sidecar must observe a problem itself, however early the problem began.
 	confirmAfter = 15 * time.Second
+	// jitter is how much an update may be early. A wait that began with one update must not miss the update at its end by milliseconds.
+	jitter = time.Second / 2
 	// resolveAfter is how long a problem must be absent before its alert resolves. It bridges the gaps that a rebalance
 	// or a restart leaves in a diagnosis.
 	resolveAfter = 30 * time.Second
@@ -67,6 +69,7 @@ type Notifier struct {
 	started   time.Time
 	pending   map[Key]*candidate
 	updatedAt time.Time // of the last Update
+	nextDue   time.Time // of the alerts that were pending in that update, or zero
 	// caughtUp is closed by the first Update, or by New if no stored message is waiting. See awaitPeers.
 	caughtUp chan struct{}
 
@@ -187,6 +190,12 @@ func (n *Notifier) Update(active []Alert, status func(*Alert) Status) {
 	n.wakeSenders()
 }
 
+// HasDueAlert reports whether an alert that was pending in the last update would fire now. It must be called from the goroutine that
+// calls Update.
+func (n *Notifier) HasDueAlert(now time.Time) bool {
+	return !n.nextDue.IsZero() && !now.Before(n.nextDue)
+}
+
 // ResolveNow resolves the firing alert with a's key, if there is one, and gives it a's text. Unlike Update, it does not wait for the
 // problem to return. It must be called from the goroutine that calls Update.
 func (n *Notifier) ResolveNow(a Alert) {
@@ -214,6 +223,7 @@ func (n *Notifier) wakeSenders() {
 func (n *Notifier) apply(active []Alert, statuses map[Key]Status, endings map[Key]Alert, now time.Time) (changed bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.nextDue = time.Time{}
 	sorting.Func(active, func(a, b Alert) int { return byUrgency(&a, &b) })
 	// Short rebalances that follow each other must not keep restarting the wait.
 	maps.DeleteFunc(n.pending, func(_ Key, c *candidate) bool {
@@ -275,7 +285,11 @@ func (n *Notifier) dueAt(a *Alert, c *candidate) time.Time {
 	if a.MaxWait > 0 {
 		wait = min(wait, a.MaxWait)
 	}
-	due := slices.MaxFunc([]time.Time{c.onset(a).Add(wait), c.firstSeen.Add(min(wait, confirmAfter))}, time.Time.Compare)
+	onset := c.onset(a)
+	if onset.Equal(c.firstSeen) {
+		onset = onset.Add(-jitter)
+	}
+	due := slices.MaxFunc([]time.Time{onset.Add(wait), c.firstSeen.Add(min(wait, confirmAfter) - jitter)}, time.Time.Compare)
 	if !n.o.Config.AllowsPending(a.Pending) || c.pendingSince.IsZero() {
 		return due
 	}
@@ -283,12 +297,16 @@ func (n *Notifier) dueAt(a *Alert, c *candidate) time.Time {
 	if c.onset(a).Before(n.started) { // a peer may have sent it already
 		pending = max(pending, confirmAfter)
 	}
-	return slices.MinFunc([]time.Time{due, c.pendingSince.Add(pending)}, time.Time.Compare)
+	return slices.MinFunc([]time.Time{due, c.pendingSince.Add(pending - jitter)}, time.Time.Compare)
 }
 
 // start makes the alert fire if its problem has lasted long enough, and reports whether it did.
 func (n *Notifier) start(a Alert, c *candidate, now time.Time) bool {
-	if a.Since = c.onset(&a); now.Before(n.dueAt(&a, c)) {
+	a.Since = c.onset(&a)
+	if due := n.dueAt(&a, c); now.Before(due) {
+		if n.nextDue.IsZero() || due.Before(n.nextDue) {
+			n.nextDue = due
+		}
 		return false
 	}
 	if len(n.firing) >= maxAlerts && a.Class != Cluster {
@@ -339,7 +357,7 @@ func (n *Notifier) advance(i *firingAlert, status Status, now time.Time) bool {
 		return false
 	case Ended:
 		// It is not re-posted meanwhile, because another sidecar may already have resolved it.
-		if i.endedAt = cmp.Or(i.endedAt, now); now.Sub(i.endedAt) < resolveAfter {
+		if i.endedAt = cmp.Or(i.endedAt, now); now.Sub(i.endedAt) < resolveAfter-jitter {
 			return true
 		}
 		n.resolve(i, now)

@@ -600,3 +600,22 @@ func TestPresumedAlertIsOnlyResolved(t *testing.T) {
 		require.Equal(t, []string{"resolved critical"}, w.received())
 	})
 }
+
+func TestWaitEndsWithItsUpdateDespiteJitter(t *testing.T) {
+	simulate(t, func(w *world) {
+		w.active = []Alert{{Class: Finding, Kind: "stuck", Group: "g", Severity: "critical", Since: time.Now().Add(-time.Hour)}}
+		update := func(after time.Duration) {
+			<-time.After(after)
+			w.n.Update(w.active, func(*Alert) Status { return w.status })
+			synctest.Wait()
+		}
+		update(250 * time.Millisecond)
+		update(confirmAfter - time.Second - 250*time.Millisecond)
+		require.Empty(t, w.received())
+		require.False(t, w.n.HasDueAlert(time.Now()))
+		require.True(t, w.n.HasDueAlert(time.Now().Add(time.Second)))
+		update(time.Second)
+		require.Equal(t, []string{"firing critical g"}, w.received())
+		require.False(t, w.n.HasDueAlert(time.Now()))
+	})
+}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 )
@@ -12,14 +12,14 @@ import (
 // appliedInterval is how often the local broker is polled for its applied metadata offset.
 const appliedInterval = 2 * time.Second
 
-// pollAppliedOffset polls the metadata offset that the local broker has applied, which is the only way for an operator
-// to see that a broker is lagging. Without a local broker it polls any broker, for use by the Admin API endpoint.
-func (s *Sidecar) pollAppliedOffset(ctx context.Context) {
+// The metadata offset that the local broker has applied is the only way for an operator to see that a broker is lagging. Without a
+// local broker, any broker is polled, for use by the Admin API endpoint.
+var _ = declare("broker metadata offset polling", withSources, func(s *Sidecar, ctx context.Context) *schedule.Measurement {
 	if chosen := s.awaitSources(ctx); s.clients.brokers == nil || chosen == nil || chosen.pollsMetadata {
-		return
+		return nil
 	}
 	bound := &metadatalog.AppliedBound{Client: s.clients.brokers, Node: s.node}
-	for {
+	take := func(ctx context.Context) {
 		if id := s.ClusterID(); id != bound.ClusterID { // the cluster ID has become known
 			bound = &metadatalog.AppliedBound{Client: s.clients.brokers, Node: s.node, ClusterID: id}
 		}
@@ -28,11 +28,9 @@ func (s *Sidecar) pollAppliedOffset(ctx context.Context) {
 			end = kafka.UnknownOffset + 1
 		}
 		s.applied.Store(int64(end) - 1)
-		if pause.About(ctx, appliedInterval) != nil {
-			return
-		}
 	}
-}
+	return &schedule.Measurement{Every: schedule.Fixed(appliedInterval), Take: take}
+})
 
 // anyApplied returns the metadata offset that the local broker has applied, or that any broker has applied if there is
 // no local broker.

@@ -6,18 +6,15 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
-	"github.com/kraftside/kraftside/internal/requests/backpressure"
-	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/internal/requests/refusal"
 	"github.com/kraftside/kraftside/internal/serve/admin"
 	"github.com/kraftside/kraftside/kafka"
@@ -30,54 +27,70 @@ const (
 	configsInterval      = time.Second
 	firstConfigsInterval = time.Second / 10
 	configsTimeout       = 5 * time.Second
-	// A failed query is retried after configsRetry, and the delay then doubles up to configsMaxRetry.
-	configsRetry    = 5 * time.Second
-	configsMaxRetry = 20 * time.Minute
 	// configsRefresh is how often a broker is queried if the metadata is polled, which shows neither restarts nor
 	// dynamic configs.
 	configsRefresh = time.Minute
 )
 
-// pollBrokerConfigs fetches the broker configs that are not in the metadata log. A broker reads server.properties at
+var _ = declare("broker configuration polling", withSources, (*Sidecar).measureBrokerConfigs)
+
+// measureBrokerConfigs fetches the broker configs that are not in the metadata log. A broker reads server.properties at
 // startup and then registers, so it is queried once after each registration.
-func (s *Sidecar) pollBrokerConfigs(ctx context.Context) {
-	first := sync.OnceFunc(func() { close(s.configsAsked) })
+func (s *Sidecar) measureBrokerConfigs(context.Context) *schedule.Measurement {
 	if s.clients.queries == nil {
-		first()
-		return
+		close(s.configsAsked)
+		return nil
 	}
-	queries := make(map[kafka.NodeID]*configQuery)
-	var requests inflight.Set[kafka.NodeID]
-	defer requests.Finish()
-	for {
-		v := s.View()
-		only := s.onlyConfigsOf(v)
-		for b := range v.Image.Cluster().Brokers() {
-			if b.Fenced || !v.MetadataKnown() || only != kafka.NoNode && b.ID != only {
-				continue
+	fetched, hasAsked := make(map[kafka.NodeID]fetchedConfigs), false
+	poll := &schedule.Poll[[]brokerconfig.Config]{
+		Client: s.clients.queries, Timeout: configsTimeout, Patience: configsTimeout / 2,
+		Backoff: schedule.Backoff{First: 5 * time.Second, Max: 20 * time.Minute},
+		Targets: func() []schedule.Target {
+			due := s.brokersLackingConfigs(fetched)
+			hasAsked = hasAsked || len(due) > 0
+			return due
+		},
+		Request: func(ctx context.Context, broker kmsg.Requestor, id kafka.NodeID) ([]brokerconfig.Config, error) {
+			return describeBroker(ctx, broker, id, s.View().Image.Provenance().Polled())
+		},
+		Handle: func(t schedule.Target, configs []brokerconfig.Config, err error) {
+			if s.takeBrokerConfigs(t.Broker, configs, err); err == nil {
+				fetched[t.Broker] = fetchedConfigs{t.Epoch, time.Now(), s.View().Image.Provenance().Polled()}
 			}
-			if q := queries[b.ID]; q == nil || q.epoch != b.Epoch {
-				queries[b.ID] = &configQuery{broker: b.ID, epoch: b.Epoch, wait: configsRetry}
-			}
-			if q, polled := queries[b.ID], v.Image.Provenance().Polled(); !q.done && !time.Now().Before(q.next) {
-				requests.Start(b.ID, func() func() {
-					configs, err := describeBroker(ctx, s.clients.queries, b.ID, polled)
-					return func() { s.takeBrokerConfigs(ctx, q, configs, err) }
-				})
-			}
+		},
+	}
+	every := func() time.Duration {
+		if !hasAsked {
+			return pause.Brief(s.askedAt, firstConfigsInterval)
 		}
-		requests.Collect(configsTimeout / 2)
-		var err error
-		if len(queries) == 0 {
-			err = pause.Briefly(ctx, s.askedAt, firstConfigsInterval)
-		} else {
-			first()
-			err = pause.About(ctx, configsInterval)
-		}
-		if err != nil {
-			return
+		return configsInterval
+	}
+	take := func(ctx context.Context) {
+		if poll.Take(ctx); hasAsked && !isClosed(s.configsAsked) {
+			close(s.configsAsked)
 		}
 	}
+	return &schedule.Measurement{Every: every, Take: take, Stop: poll.Stop}
+}
+
+// fetchedConfigs describes the last successful query of a broker.
+type fetchedConfigs struct {
+	epoch    int64 // of the broker's registration
+	at       time.Time
+	isPolled bool
+}
+
+func (s *Sidecar) brokersLackingConfigs(fetched map[kafka.NodeID]fetchedConfigs) (all []schedule.Target) {
+	v := s.View()
+	only := s.onlyConfigsOf(v)
+	for b := range v.Image.Cluster().Brokers() {
+		last, isFetched := fetched[b.ID]
+		isCurrent := isFetched && last.epoch == b.Epoch && (!last.isPolled || time.Since(last.at) < configsRefresh)
+		if !isCurrent && !b.Fenced && v.MetadataKnown() && (only == kafka.NoNode || b.ID == only) {
+			all = append(all, schedule.Target{Broker: b.ID, Epoch: b.Epoch})
+		}
+	}
+	return all
 }
 
 // onlyConfigsOf returns the one broker whose configs are needed, or kafka.NoNode if all are.
@@ -109,31 +122,16 @@ func (s *Sidecar) awaitConfigs(ctx context.Context) {
 	}
 }
 
-// configQuery tracks the attempts to fetch a broker's configs since its latest registration.
-type configQuery struct {
-	broker kafka.NodeID
-	epoch  int64 // broker epoch of the registration
-	done   bool
-	next   time.Time     // time of the next attempt, unless done
-	wait   time.Duration // delay after the next failure
-}
-
-// takeBrokerConfigs applies the result of an attempt, and schedules the next one.
-func (s *Sidecar) takeBrokerConfigs(ctx context.Context, q *configQuery, configs []brokerconfig.Config, err error) {
+func (s *Sidecar) takeBrokerConfigs(id kafka.NodeID, configs []brokerconfig.Config, err error) {
+	if err == nil {
+		s.pipeline.BrokerTold(id, configs)
+		return
+	}
 	if advice := s.configsAdvice(err); advice != "" {
 		err = fmt.Errorf("%w; %s", err, advice)
 	}
-	switch {
-	case ctx.Err() != nil:
-		return
-	case err != nil:
-		s.log.Debug("cannot fetch broker configuration", "error", err, "again.in", q.wait)
-		s.pipeline.BrokerUntold(err)
-		q.next, q.wait = time.Now().Add(q.wait), min(2*q.wait, configsMaxRetry)
-	default:
-		s.pipeline.BrokerTold(q.broker, configs)
-		q.done, q.next = !s.View().Image.Provenance().Polled(), time.Now().Add(configsRefresh)
-	}
+	s.log.Debug("cannot fetch broker configuration", "error", err)
+	s.pipeline.BrokerUntold(err)
 }
 
 // configsAdvice returns a suggested fix for err, or "" if there is none.
@@ -148,11 +146,7 @@ var errNoConfigs = errors.New("the response contains no configuration")
 
 // describeBroker fetches the static and default values of the broker configs that affect topics and groups. If polled is
 // set, it fetches the effective values instead.
-func describeBroker(
-	ctx context.Context, client *kgo.Client, id kafka.NodeID, polled bool,
-) (configs []brokerconfig.Config, err error) {
-	ctx, cancel := inflight.WithTimeout(ctx, configsTimeout)
-	defer cancel()
+func describeBroker(ctx context.Context, broker kmsg.Requestor, id kafka.NodeID, polled bool) (configs []brokerconfig.Config, err error) {
 	names := append(admin.BrokerConfigs(), brokerconfig.AutoLeaderRebalance, "offsets.retention.minutes",
 		"group.max.size", "group.consumer.max.size", "group.share.max.size", "group.streams.max.size",
 		"group.min.session.timeout.ms", "group.max.session.timeout.ms", "offsets.topic.replication.factor",
@@ -168,7 +162,7 @@ func describeBroker(
 	req.Resources = []kmsg.DescribeConfigsRequestResource{
 		{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(int(id)), ConfigNames: names},
 	}
-	resp, err := req.RequestWith(ctx, backpressure.Broker(client, id))
+	resp, err := req.RequestWith(ctx, broker)
 	if err == nil && len(resp.Resources) != 1 {
 		err = errNoConfigs
 	}

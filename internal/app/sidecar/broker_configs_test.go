@@ -88,7 +88,7 @@ func TestPollBrokerConfigs(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		go func() {
 			defer close(done)
-			s.pollBrokerConfigs(ctx)
+			s.measure(ctx, (*Sidecar).measureBrokerConfigs)
 		}()
 		pass := func(d time.Duration) (asked int32) {
 			before := broker.asked.Load()

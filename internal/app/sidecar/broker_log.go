@@ -5,11 +5,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/logs/brokerlog"
 	"github.com/kraftside/kraftside/internal/logs/logtail"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
@@ -43,7 +43,7 @@ func (l *brokerLog) events() *brokerlog.Log {
 	return l.Log
 }
 
-func (l *brokerLog) addTasks(tasks map[string]func(context.Context), view func() *pipeline.View) {
+func (l *brokerLog) addTasks(tasks map[string]func(context.Context)) {
 	if l == nil {
 		return
 	}
@@ -53,23 +53,32 @@ func (l *brokerLog) addTasks(tasks map[string]func(context.Context), view func()
 	if l.config.Listen != "" {
 		tasks["the broker log listener"] = func(ctx context.Context) { l.Listen(ctx, l.config.Listen) }
 	}
-	tasks["the broker log check"] = func(ctx context.Context) {
-		for since := time.Now(); pause.For(ctx, logCheckInterval) == nil; since = time.Now() {
-			l.check(view(), since)
-		}
-	}
 }
+
+var _ = declare("the broker log check", withSources, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.brokerLog == nil {
+		return nil
+	}
+	since := time.Now()
+	take := func(context.Context) {
+		s.brokerLog.check(s.View(), since)
+		since = time.Now()
+	}
+	return &schedule.Measurement{Every: schedule.Fixed(logCheckInterval), IsDelayed: true, Take: take}
+})
 
 // logStatusInterval is how often the status from the broker's log is published. It is far below a broker's session timeout.
 const logStatusInterval = time.Second
 
-// publishLogStatus keeps the readings about the broker's log up to date.
-func (s *Sidecar) publishLogStatus(ctx context.Context) {
+var _ = declare("the broker log status", withSources, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.brokerLog == nil {
+		return nil
+	}
 	published := -1
-	for pause.For(ctx, logStatusInterval) == nil {
+	take := func(context.Context) {
 		notices := s.brokerLog.Notices()
 		if notices == published {
-			continue
+			return
 		}
 		published = notices
 		status := s.brokerLog.Status()
@@ -78,7 +87,8 @@ func (s *Sidecar) publishLogStatus(ctx context.Context) {
 		}
 		s.readings.Update(s.node, func(n *readings.Node) { n.Log = &status })
 	}
-}
+	return &schedule.Measurement{Every: schedule.Fixed(logStatusInterval), IsDelayed: true, Take: take}
+})
 
 // check notices when the local coordinator has rebalanced a group since the given time, and the log shows nothing of it. That
 // reveals a changed log level or appender, and messages that have changed beyond recognition.

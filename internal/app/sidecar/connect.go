@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/collect/connectstatus"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -36,13 +36,20 @@ func (s *Sidecar) statusTopics(v *pipeline.View) []string {
 	return found[:min(len(found), config.MaxStatusTopics)]
 }
 
-// readConnectStatus follows the status topics. s.statusRead is set while none has records left to read.
-func (s *Sidecar) readConnectStatus(ctx context.Context) {
+var _ = declare("the Kafka Connect status tail", withSources, (*Sidecar).measureConnectStatus)
+
+// measureConnectStatus follows the status topics. s.statusRead is set while none has records left to read.
+func (s *Sidecar) measureConnectStatus(context.Context) *schedule.Measurement {
+	if !s.config.ReadsConnectStatus() {
+		return nil
+	}
 	var readers []*connectstatus.Reader
 	var discoveredAt time.Time
-	for failed := make(map[string]bool); ; {
-		v, interval := s.View(), statusInterval
-		if !v.MetadataKnown() {
+	var interval time.Duration
+	failed := make(map[string]bool)
+	take := func(ctx context.Context) {
+		v := s.View()
+		if interval = statusInterval; !v.MetadataKnown() {
 			interval = lookInterval
 		} else if time.Since(discoveredAt) >= statusDiscoveryInterval {
 			readers, discoveredAt = s.updateStatusReaders(readers, v), time.Now()
@@ -56,10 +63,9 @@ func (s *Sidecar) readConnectStatus(ctx context.Context) {
 				interval = statusCatchUp
 			}
 		}
-		if s.statusRead.Store(interval == statusInterval); pause.For(ctx, interval) != nil {
-			return
-		}
+		s.statusRead.Store(interval == statusInterval)
 	}
+	return &schedule.Measurement{Every: func() time.Duration { return interval }, Take: take}
 }
 
 // updateStatusReaders returns one reader for each status topic. It keeps the previous readers of the topics that remain.

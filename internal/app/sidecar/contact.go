@@ -6,15 +6,22 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/collect/contact"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 )
+
+var _ = declare("the listener checks", withSources, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.contacts == nil || s.config.Focus != "" {
+		return nil
+	}
+	return s.contacts.Measurement()
+})
 
 // newContacts returns the watcher of the brokers' and the controllers' listeners, or nil without bootstrap brokers.
 func (s *Sidecar) newContacts() *contact.Watcher {
@@ -69,9 +76,13 @@ const (
 // owners report that within this time, and the broker's page waits for those reports.
 const stallUrgency = 2 * time.Minute
 
-// exchangeReadings fetches what the peers have read about their brokers, until ctx is done.
-func (s *Sidecar) exchangeReadings(ctx context.Context) {
-	for last := (time.Time{}); pause.For(ctx, urgentReadingsInterval) == nil; {
+// A sidecar fetches what its peers have read about their brokers.
+var _ = declare("the readings exchange", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.scope != pipeline.Local {
+		return nil
+	}
+	var last time.Time
+	take := func(ctx context.Context) {
 		v := s.View()
 		isDue := time.Since(last) >= readingsInterval-time.Second
 		if v.MetadataKnown() && (isDue || s.isReadingsUrgent(v, time.Now())) {
@@ -79,7 +90,8 @@ func (s *Sidecar) exchangeReadings(ctx context.Context) {
 			s.readings.Learn(s.server.handler.PeerReadings(ctx), last.UnixMilli())
 		}
 	}
-}
+	return &schedule.Measurement{Stage: schedule.Reuse, Every: schedule.Fixed(urgentReadingsInterval), IsDelayed: true, Take: take}
+})
 
 func (s *Sidecar) isReadingsUrgent(v *pipeline.View, now time.Time) bool {
 	if v.Freshness(now).Metadata() != pipeline.Current || hasFencedBroker(v) {

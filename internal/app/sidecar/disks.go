@@ -1,16 +1,22 @@
 package sidecar
 
 import (
+	"context"
 	"path/filepath"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/collect/diskwatch"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/platform/volume"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/kafka"
 )
+
+var _ = declare("the disk check", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	return s.newDiskWatcher().Measurement()
+})
 
 func (s *Sidecar) newDiskWatcher() *diskwatch.Watcher {
 	c := diskwatch.Config{Node: s.node, Volumes: s.config.Volumes, View: s.View, Readings: s.readings, Broker: s.diskRequestors()}

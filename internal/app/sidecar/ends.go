@@ -117,6 +117,7 @@ func (s *Sidecar) queryReplicas(ctx context.Context, q *lag.Question, peerErr er
 	return a, err
 }
 
+// leader returns the table of offsets of a broker. Lag tracking must be enabled.
 func (s *Sidecar) leader(id kafka.NodeID) *logends.Leader {
 	e := &s.ends
 	e.mu.Lock()
@@ -130,13 +131,17 @@ func (s *Sidecar) leader(id kafka.NodeID) *logends.Leader {
 		if s.isOneShot() {
 			interval = lookLagInterval
 		}
-		e.leaders[id] = logends.NewLeader(s.endsReader(id), interval, sidecars)
+		e.leaders[id] = logends.NewLeader(s.newEndsReader(id), interval, sidecars)
 	}
 	return e.leaders[id]
 }
 
-// endsReader returns a reader for the offsets of the partitions that a broker leads.
-func (s *Sidecar) endsReader(id kafka.NodeID) logends.Reader {
+func (s *Sidecar) recentReader(id kafka.NodeID) logends.Reader { return s.leader(id).Recent() }
+
+func (s *Sidecar) directReader(id kafka.NodeID) logends.Reader { return s.leader(id).Direct() }
+
+// newEndsReader returns a reader for the offsets of the partitions that a broker leads.
+func (s *Sidecar) newEndsReader(id kafka.NodeID) logends.Reader {
 	if s.ends.disk != nil {
 		return s.ends.disk
 	}

@@ -207,13 +207,11 @@ func (w *follower) run(ctx context.Context, s *Sidecar, fingerprint string) (nex
 	defer stop()
 	ended := make(chan error, 1)
 	go func() { ended <- s.run(inner) }()
-	ticker := time.NewTicker(w.Every)
-	defer ticker.Stop()
 	for {
 		select {
 		case err := <-ended:
 			return nil, fingerprint, err
-		case <-ticker.C:
+		case <-time.After(pause.Aligned(w.Every)):
 		}
 		switch next, nextFingerprint, err := w.successor(s, fingerprint); {
 		case err != nil && !config.OnlyRulesInvalid(err):

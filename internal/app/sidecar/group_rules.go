@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -47,16 +47,20 @@ func (r *liveRules) apply(now time.Time) {
 // groupRules returns the rules that are in effect, which may be nil. It is safe for concurrent use.
 func (s *Sidecar) groupRules() *grouprules.List { return s.rules.list.Load() }
 
-// watchRules applies changes to the rules in the configuration file, and their end times, until ctx ends.
-func (s *Sidecar) watchRules(ctx context.Context) {
+// The check applies changes to the rules in the configuration file, and their end times.
+var _ = declare("the group rules check", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
 	r := s.rules
-	for (r.file.Path != "" || r.list.Load() != nil) && pause.For(ctx, rulesInterval) == nil {
+	if r.file.Path == "" && r.list.Load() == nil {
+		return nil
+	}
+	take := func(context.Context) {
 		if r.file.Path != "" {
 			s.reloadRules()
 		}
 		r.apply(time.Now())
 	}
-}
+	return &schedule.Measurement{Every: schedule.Fixed(rulesInterval), IsDelayed: true, Take: take}
+})
 
 func (s *Sidecar) reloadRules() {
 	r := s.rules

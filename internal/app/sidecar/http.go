@@ -66,7 +66,7 @@ func (s *Sidecar) newServer() (*server, error) {
 	o.Traffic = s.serveTraffic
 	o.Disks = s.newDiskRefresher().Disks
 	if s.readsEnds() {
-		sizer := &topicprobe.Sizer{NewReader: s.endsReader}
+		sizer := &topicprobe.Sizer{NewReader: s.directReader}
 		o.TopicSizes, o.PartitionSizes, o.EmptyPartitions = sizer.Sizes, sizer.PartitionSizes, sizer.EmptyPartitions
 		o.SampleTraffic = func(ctx context.Context, v *pipeline.View, topics []image.Topic) []*api.TopicTraffic {
 			if s.sampleTraffic == nil {

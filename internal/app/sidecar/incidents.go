@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/incident"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -22,7 +22,7 @@ const (
 	incidentPatience = 3
 )
 
-// diagnosisInterval returns the pause after a sweep in which the given number of groups were not steady.
+// diagnosisInterval returns the interval after a sweep in which the given number of groups were not steady.
 func (s *Sidecar) diagnosisInterval(unsteady int, patience time.Duration) time.Duration {
 	spacing := min(time.Duration(unsteady)*unsteadySpacing, time.Duration(s.View().NumGroups())*anyGroupSpacing)
 	return min(max(minDiagnosisInterval, patience*spacing), maxDiagnosisInterval)
@@ -37,12 +37,18 @@ func (s *Sidecar) checker(v *pipeline.View, now time.Time) *diagnose.Checker {
 	return c.WithReuse()
 }
 
-// trackIncidents maintains the incidents of a sidecar that sends no notifications, until ctx is done.
-func (s *Sidecar) trackIncidents(ctx context.Context) {
-	for unsteady := 0; pause.For(ctx, s.diagnosisInterval(unsteady, incidentPatience)) == nil; {
-		unsteady = s.updateIncidents()
+// An instance that sends notifications maintains its incidents in measureAlerts.
+var _ = declare("incident tracking", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.notifies() {
+		return nil
 	}
-}
+	unsteady := 0
+	return &schedule.Measurement{
+		Stage: schedule.Evaluate, IsDelayed: true,
+		Every: func() time.Duration { return s.diagnosisInterval(unsteady, incidentPatience) },
+		Take:  func(context.Context) { unsteady = s.updateIncidents() },
+	}
+})
 
 // updateIncidents returns the number of groups that are not steady.
 func (s *Sidecar) updateIncidents() (unsteady int) {

@@ -8,8 +8,8 @@ import (
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/telemetry"
@@ -19,7 +19,7 @@ const (
 	// peerSpacing is the minimum round interval per leader. It slows rounds down in large clusters, where each sidecar
 	// queries all the others.
 	peerSpacing = time.Second / 25
-	// groupSpacing is the minimum round interval per group, since a round visits every group. The result is capped at
+	// groupSpacing is the minimum round interval per group, since most groups commit between two rounds. The result is capped at
 	// maxGroupsInterval, so that pages are not delayed, but is never below a tenth of groupSpacing per group.
 	groupSpacing      = time.Second / 2000
 	maxGroupsInterval = 5 * time.Second
@@ -69,36 +69,40 @@ func (s *Sidecar) lagSeries() telemetry.LagSeries {
 		Partitions: m.Partitions != config.PartitionsNone, MaxPartitions: m.MaxPartitions,
 	}
 	if m.Partitions == config.PartitionsKafkaExporter {
-		series.KafkaExporter = &telemetry.KafkaExporter{Bootstrap: s.config.Kafka.Bootstrap, Offsets: s.topicOffsets.read}
+		series.KafkaExporter = &telemetry.KafkaExporter{Bootstrap: s.config.Kafka.Bootstrap, Offsets: s.topicOffsets}
 	}
 	return series
 }
 
-// trackLag runs the lag tracker's polling rounds until ctx is done.
-func (s *Sidecar) trackLag(ctx context.Context) {
+var _ = declare("the lag loop", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
 	if s.lag == nil {
-		return
+		return nil
 	}
-	defer s.lag.Save()
-	for {
-		began, forGroups := time.Now(), time.Duration(s.View().NumGroups())*groupSpacing
-		interval := max(s.config.Lag.Interval, min(forGroups, maxGroupsInterval), forGroups/10)
-		if leaders := s.lag.Round(ctx); s.scope == pipeline.Local {
-			interval = max(interval, time.Duration(leaders)*peerSpacing)
-		}
-		if pause.About(ctx, max(interval-time.Since(began), interval/4)) != nil {
-			return
-		}
+	leaders := 0
+	return &schedule.Measurement{
+		Every: func() time.Duration { return s.lagInterval(leaders) },
+		Take:  func(ctx context.Context) { leaders = s.lag.Round(ctx) },
+		Stop:  s.lag.Save,
 	}
+})
+
+// lagInterval returns the interval after a round that has queried some leaders.
+func (s *Sidecar) lagInterval(leaders int) time.Duration {
+	forGroups := time.Duration(s.View().NumGroups()) * groupSpacing
+	interval := max(s.config.Lag.Interval, min(forGroups, maxGroupsInterval), forGroups/10)
+	if s.scope == pipeline.Local {
+		return max(interval, time.Duration(leaders)*peerSpacing)
+	}
+	return interval
 }
 
-// pollShareOffsets polls the offsets of the followed share groups. A follower needs them too, or a coordinator move would
-// restart a group's stall and its baseline.
-func (s *Sidecar) pollShareOffsets(ctx context.Context) {
-	for s.lag != nil && s.clients.shares != nil && pause.About(ctx, max(sharesInterval, s.config.Lag.Interval)) == nil {
-		s.readShareOffsets(ctx)
+// A follower needs the offsets of share groups too, or a coordinator move would restart a group's stall and its baseline.
+var _ = declare("share group offset polling", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.lag == nil || s.clients.shares == nil {
+		return nil
 	}
-}
+	return &schedule.Measurement{Every: schedule.Fixed(max(sharesInterval, s.config.Lag.Interval)), IsDelayed: true, Take: s.readShareOffsets}
+})
 
 func (s *Sidecar) readShareOffsets(ctx context.Context) {
 	v, byCoordinator := s.View(), make(map[kafka.NodeID][]string)

@@ -38,7 +38,7 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 		s.clients.shareConnections()
 		s.loadOrder = loadorder.New(func(count int32) int32 { return groups.PartitionFor(c.Focus, count) })
 	}
-	s.sampleTraffic = (&topicprobe.Sampler{NewReader: s.endsReader}).Traffic
+	s.sampleTraffic = (&topicprobe.Sampler{NewReader: s.directReader}).Traffic
 	if err := s.open(); err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func Look(ctx context.Context, c *config.Config, version string, show func(strin
 	s.awaitLookups(ctx)
 	s.awaitUnreadableGroups(ctx)
 	progress("measuring consumer lag")
-	m := measurement{Sidecar: s, progress: progress, polls: newCoordinatorPolls(), preview: first}
+	m := measurement{Sidecar: s, progress: progress, polls: s.newCoordinatorPoll(), preview: first}
 	if m.run(s.clients.excuseDelays(ctx)); ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -85,7 +85,7 @@ func (s *Sidecar) lookTasks(restart context.CancelCauseFunc, first *preview, ans
 	all := s.sourceTasks(restart)
 	all["the periodic tasks"] = func(ctx context.Context) {
 		<-answered
-		s.runTasks(ctx, s.periodicTasks())
+		s.runTasks(ctx, s.measurementTasks(afterAnswer))
 	}
 	if !s.config.MayPoll() { // otherwise the access check finds the ID, and must have the bootstrap addresses to itself
 		all["the cluster id check"] = restartOnError(restart, s.identify)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	libraries "github.com/kraftside/kraftside/internal/protocol/clients"
@@ -34,7 +35,7 @@ const (
 type measurement struct {
 	*Sidecar
 	progress func(string)
-	polls    *coordinatorPolls
+	polls    *schedule.Poll[rebalancingGroups]
 	preview  *preview
 
 	sampled, polled time.Time // when leaders and coordinators were last queried
@@ -43,7 +44,8 @@ type measurement struct {
 
 func (m *measurement) run(ctx context.Context) {
 	began, committed := time.Now(), m.committed()
-	m.polls.requests.Start(kafka.NoNode, func() func() {
+	var quorum inflight.Set[kafka.NodeID]
+	quorum.Start(kafka.NoNode, func() func() {
 		voters := m.lookAtVoters(ctx)
 		return func() { m.pipeline.SetReplication(voters) }
 	})
@@ -60,7 +62,8 @@ func (m *measurement) run(ctx context.Context) {
 		m.sample(ctx, maxStall)
 		m.widenIfNeeded()
 	}
-	m.polls.requests.Finish()
+	quorum.Finish()
+	m.polls.Stop()
 	if len(m.statusTopics(m.View())) > 0 {
 		awaitCondition(ctx, maxStall, m.statusRead.Load)
 	}
@@ -131,7 +134,7 @@ func (m *measurement) watch(ctx context.Context, deadline time.Time) {
 
 func (m *measurement) pollCoordinators(ctx context.Context) {
 	m.polled = time.Now()
-	m.polls.start(ctx, m.Sidecar)
+	m.polls.Start(ctx)
 	if m.lag != nil && m.anyGroup(func(_ *diagnose.Checker, g *pipeline.Group) bool { return g.Type == groups.Share }) {
 		m.readShareOffsets(ctx)
 	}
@@ -207,7 +210,7 @@ func (m *measurement) isUndecided(c *diagnose.Checker, g *pipeline.Group) bool {
 	return hasOpenPartition || isSuspect && !c.HasProblem(g)
 }
 
-// lookAtVoters returns the state of the quorum's voters, which pollVoters first queries only after several seconds. It
+// lookAtVoters returns the state of the quorum's voters, which measureVoters first queries only after several seconds. It
 // returns nil if the state is unknown.
 func (s *Sidecar) lookAtVoters(ctx context.Context) []metadatalog.Replication {
 	ctx, cancel := inflight.WithTimeout(ctx, votersTimeout)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -21,24 +21,22 @@ const (
 	lookupTimeout     = 2 * time.Second
 )
 
-// checkNodeID checks, as far as possible, that the broker with the configured node ID runs on this host. A node ID that
-// was derived incorrectly from a pod name would make this process represent another broker.
-func (s *Sidecar) checkNodeID(ctx context.Context) {
+// The check verifies, as far as possible, that the broker with the configured node ID runs on this host. A node ID that was derived
+// incorrectly from a pod name would make this process represent another broker.
+var _ = declare("the node id check", withSources, func(s *Sidecar, _ context.Context) *schedule.Measurement {
 	if s.node == kafka.NoNode {
-		return
+		return nil
 	}
-	p := hostChecker{lookup: net.DefaultResolver.LookupNetIP, here: localAddresses}
-	for again := nodeCheckRetry; ; {
+	p, interval := hostChecker{lookup: net.DefaultResolver.LookupNetIP, here: localAddresses}, nodeCheckRetry
+	take := func(ctx context.Context) {
 		v := s.View()
 		if cluster := v.Image.Cluster(); v.MetadataKnown() && registered(cluster, s.node) {
-			again = nodeCheckInterval
+			interval = nodeCheckInterval
 			s.wrongNodeID.Store(p.problem(ctx, cluster, s.node))
 		}
-		if pause.For(ctx, again) != nil {
-			return
-		}
 	}
-}
+	return &schedule.Measurement{Every: func() time.Duration { return interval }, Take: take}
+})
 
 func registered(cluster *image.ClusterImage, id kafka.NodeID) bool {
 	_, ok := cluster.Broker(id)

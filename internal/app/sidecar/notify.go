@@ -3,17 +3,16 @@ package sidecar
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"net/http"
 	"os"
 	"slices"
-	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/alerts"
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/platform/fault"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -36,7 +35,7 @@ func (s *Sidecar) notifyTasks() map[string]func(context.Context) {
 		Claims: &s.claims, PeerClaims: s.server.handler.PeerAlertClaims,
 		IsOnKubernetes: os.Getenv("KUBERNETES_SERVICE_HOST") != "", // the kubelet sets it in every container
 	}
-	tasks := map[string]func(context.Context){"alert evaluation": func(ctx context.Context) { s.evaluateAlerts(ctx, rules, n) }}
+	tasks := map[string]func(context.Context){"alert evaluation": func(ctx context.Context) { s.scheduler.Run(ctx, s.measureAlerts(rules, n)) }}
 	for name, send := range n.Senders() {
 		tasks["the "+name+" sender"] = send
 	}
@@ -51,44 +50,17 @@ func simulatedTransport(c *config.Config) http.RoundTripper {
 	return &http.Transport{DialContext: c.Network.DialContext, DisableKeepAlives: true}
 }
 
-func (s *Sidecar) evaluateAlerts(ctx context.Context, rules *alerts.Rules, n *notify.Notifier) {
-	defer n.Flush()
-	var remaining time.Duration // until the groups are diagnosed again
-	isIDSaved := false
-	for pause.For(ctx, minDiagnosisInterval) == nil {
-		remaining -= minDiagnosisInterval
-		id := s.ClusterID()
-		cluster := clusterLabel(s.config, id)
-		rules.LacksClusterID = id == ""
-		if id != "" && !isIDSaved {
-			isIDSaved = saveClusterID(s.config, id) == nil // the store reports an unwritable directory
-		}
-		v := s.server.handler.OwnedView()
-		// Many lagging groups slow the evaluation down, which must not delay the page for a broker.
-		if isDue := remaining < minDiagnosisInterval/2; !isDue && !rules.HasUnsentOutage(ctx, v, cluster, time.Now()) {
-			continue
-		}
-		o := rules.Observe(ctx, v, cluster, time.Now())
-		// Alerts whose owner has not responded by then are checked in the next evaluation.
-		lookups, cancel := context.WithTimeout(ctx, minDiagnosisInterval)
-		n.Update(o.Active, func(a *notify.Alert) notify.Status { return o.Status(lookups, a) })
-		cancel()
-		o.Publish(&s.notices)
-		remaining = s.diagnosisInterval(o.Unsteady, 1)
-	}
-}
-
 // clusterLabel returns the value of the alerts' cluster label. id is the cluster's ID, or "" if that is not known.
 func clusterLabel(c *config.Config, id string) string {
 	return cmp.Or(slices.Concat([]string{c.ClusterName, id}, c.Kafka.Bootstrap, c.Metadata.Controllers, []string{"unknown"})...)
 }
 
 // alertRecords implements web.Options.AlertRecords.
-func (s *Sidecar) alertRecords() any {
+func (s *Sidecar) alertRecords() (encoded []byte) {
 	if n := s.notifier.Load(); n != nil {
-		return n.Records()
+		encoded, _ = json.Marshal(n.Records()) // the type has only plain fields
 	}
-	return nil
+	return encoded
 }
 
 // healthOf returns the cluster's health, or nil if the health check is quarantined.

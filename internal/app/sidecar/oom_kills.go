@@ -7,8 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 const (
@@ -16,15 +17,21 @@ const (
 	maxOOMKills      = 16
 )
 
-// watchOOMKills notes when the kernel kills a process on the broker's host for lack of memory, which leaves no line in the broker's log.
-// A container sees neither the broker's cgroup nor the kernel's log. It ends if the counter is missing, as it is before Linux 4.13.
-func (s *Sidecar) watchOOMKills(ctx context.Context) {
+// When the kernel kills a process on the broker's host for lack of memory, that leaves no line in the broker's log. A container sees
+// neither the broker's cgroup nor the kernel's log, but it sees a counter, from Linux 4.13 on.
+var _ = declare("the OOM kill check", withSources, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.node == kafka.NoNode {
+		return nil
+	}
+	since, before := time.Now().UnixMilli(), readOOMKills()
+	if before == "" {
+		return nil
+	}
 	var times []int64
-	since := time.Now().UnixMilli()
-	for before := readOOMKills(); before != "" && pause.For(ctx, oomKillsInterval) == nil; {
+	take := func(context.Context) {
 		count := readOOMKills()
 		if count == "" || count == before {
-			continue
+			return
 		}
 		before = count
 		if len(times) == maxOOMKills {
@@ -33,7 +40,8 @@ func (s *Sidecar) watchOOMKills(ctx context.Context) {
 		times = slices.Concat(times, []int64{time.Now().UnixMilli()})
 		s.readings.Update(s.node, func(n *readings.Node) { n.OOMKills = &readings.OOMKills{Times: times, Since: since} })
 	}
-}
+	return &schedule.Measurement{Every: schedule.Fixed(oomKillsInterval), IsDelayed: true, Take: take}
+})
 
 // readOOMKills returns the counter of the whole host as text, or "".
 func readOOMKills() string {

@@ -3,15 +3,14 @@ package sidecar
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/groups"
-	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
-	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/internal/requests/refusal"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -27,73 +26,60 @@ const (
 	rebalancingMembers = 100
 )
 
-// pollCoordinators finds the classic groups that are rebalancing, and their joining members. __consumer_offsets records
+// rebalancingGroups holds a coordinator's classic groups that are rebalancing, by ID.
+type rebalancingGroups = map[string]*pipeline.Rebalancing
+
+var _ = declare("classic group polling", afterAnswer, (*Sidecar).measureRebalancing)
+
+// measureRebalancing finds the classic groups that are rebalancing, and their joining members. __consumer_offsets records
 // a rebalance only when it completes, which never happens for a stuck group.
-func (s *Sidecar) pollCoordinators(ctx context.Context) {
+func (s *Sidecar) measureRebalancing(context.Context) *schedule.Measurement {
 	if s.clients.queries == nil {
-		return
+		return nil
 	}
-	polls := newCoordinatorPolls()
-	defer polls.requests.Finish()
-	for pause.About(ctx, rebalancingInterval) == nil {
-		polls.start(ctx, s)
-		polls.requests.Collect(brokerPatience)
-	}
+	poll := s.newCoordinatorPoll()
+	return &schedule.Measurement{Every: schedule.Fixed(rebalancingInterval), IsDelayed: true, Take: poll.Take, Stop: poll.Stop}
 }
 
-// coordinatorPolls holds when each coordinator last responded, and when it may be polled again after a failure.
-type coordinatorPolls struct {
-	requests       inflight.Set[kafka.NodeID]
-	answered, next map[kafka.NodeID]time.Time
-
-	// classic holds one classic group with members per __consumer_offsets partition, as of the view seen.
-	classic map[int32]*pipeline.Group
-	seen    *pipeline.View
-}
-
-func newCoordinatorPolls() *coordinatorPolls {
-	return &coordinatorPolls{answered: make(map[kafka.NodeID]time.Time), next: make(map[kafka.NodeID]time.Time)}
-}
-
-// start polls the coordinators that are due.
-func (p *coordinatorPolls) start(ctx context.Context, s *Sidecar) {
-	p.requests.Collect(0)
-	for id := range p.classicCoordinators(s.View()) {
-		if time.Now().Before(p.next[id]) {
-			continue
-		}
-		answered := p.answered[id]
-		p.requests.Start(id, func() func() {
-			rebalancing, err := queryCoordinator(ctx, s.clients.queries, id)
-			if err != nil {
+func (s *Sidecar) newCoordinatorPoll() *schedule.Poll[rebalancingGroups] {
+	var classic classicGroups
+	answeredAt := make(map[kafka.NodeID]time.Time)
+	return &schedule.Poll[rebalancingGroups]{
+		Client: s.clients.queries, Timeout: configsTimeout, Patience: brokerPatience,
+		Backoff: schedule.Backoff{First: rebalancingRetry, Max: rebalancingRetry},
+		Targets: func() []schedule.Target { return classic.coordinators(s.View()) },
+		Request: queryCoordinator,
+		Handle: func(t schedule.Target, rebalancing rebalancingGroups, err error) {
+			for _, r := range rebalancing {
+				r.Late = time.Since(answeredAt[t.Broker]) > 2*rebalancingInterval
+			}
+			if s.pipeline.CoordinatorTold(t.Broker, rebalancing); err == nil {
+				answeredAt[t.Broker] = time.Now()
+			} else {
 				s.log.Debug("cannot poll for rebalancing groups", "error", err)
 			}
-			now := time.Now()
-			for _, r := range rebalancing {
-				r.Late = now.Sub(answered) > 2*rebalancingInterval
-			}
-			// This cannot wait for the other coordinators, because the rebalance may end in the meantime.
-			if s.pipeline.CoordinatorTold(id, rebalancing); rebalancing == nil {
-				return func() { p.next[id] = now.Add(rebalancingRetry) }
-			}
-			return func() { p.answered[id] = now }
-		})
+		},
 	}
 }
 
-// classicCoordinators returns the brokers that coordinate classic groups with current or joining members.
-func (p *coordinatorPolls) classicCoordinators(v *pipeline.View) map[kafka.NodeID]bool {
-	if p.seen == nil || !v.HasSameGroups(p.seen) {
-		p.classic = findClassicGroups(v)
+// classicGroups holds one classic group with members per __consumer_offsets partition, as of the view seen.
+type classicGroups struct {
+	byPartition map[int32]*pipeline.Group
+	seen        *pipeline.View
+}
+
+// coordinators returns the brokers that coordinate classic groups with current or joining members.
+func (c *classicGroups) coordinators(v *pipeline.View) (all []schedule.Target) {
+	if c.seen == nil || !v.HasSameGroups(c.seen) {
+		c.byPartition = findClassicGroups(v)
 	}
-	p.seen = v
-	ids := make(map[kafka.NodeID]bool)
-	for _, g := range p.classic {
-		if v.Answers(g) {
-			ids[g.Coordinator] = true
+	c.seen = v
+	for _, g := range c.byPartition {
+		if t := (schedule.Target{Broker: g.Coordinator}); v.Answers(g) && !slices.Contains(all, t) {
+			all = append(all, t)
 		}
 	}
-	return ids
+	return all
 }
 
 func findClassicGroups(v *pipeline.View) map[int32]*pipeline.Group {
@@ -107,10 +93,7 @@ func findClassicGroups(v *pipeline.View) map[int32]*pipeline.Group {
 	return byPartition
 }
 
-func queryCoordinator(ctx context.Context, client *kgo.Client, id kafka.NodeID) (map[string]*pipeline.Rebalancing, error) {
-	ctx, cancel := inflight.WithTimeout(ctx, configsTimeout)
-	defer cancel()
-	broker := backpressure.Broker(client, id)
+func queryCoordinator(ctx context.Context, broker kmsg.Requestor, id kafka.NodeID) (rebalancingGroups, error) {
 	list := kmsg.NewPtrListGroupsRequest()
 	list.StatesFilter = []string{string(groups.PreparingRebalance), string(groups.CompletingRebalance)}
 	listed, err := list.RequestWith(ctx, broker)
@@ -133,7 +116,7 @@ func queryCoordinator(ctx context.Context, client *kgo.Client, id kafka.NodeID) 
 	}
 	described, err := describe.RequestWith(backpressure.Optional(ctx), broker)
 	if err != nil {
-		return now, fmt.Errorf("describe groups on broker %d: %w", id, err)
+		return now, nil // the members are optional
 	}
 	for _, g := range described.Groups {
 		if r := now[g.Group]; r != nil && g.State == string(r.State) {

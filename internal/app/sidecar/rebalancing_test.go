@@ -92,7 +92,7 @@ func TestPollCoordinators(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		go func() {
 			defer close(done)
-			s.pollCoordinators(ctx)
+			s.measure(ctx, (*Sidecar).measureRebalancing)
 		}()
 		c.Metadata(`RegisterBrokerRecord {"brokerId":0,"brokerEpoch":1,"fenced":false}`,
 			`TopicRecord {"name":"__consumer_offsets","topicId":"$9"}`,

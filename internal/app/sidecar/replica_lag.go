@@ -4,11 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
+	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/collect/replicalag"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/kafka"
@@ -19,14 +18,15 @@ const (
 	replicaLagTimeout  = 2 * time.Second
 )
 
-// pollReplicaLag measures the out-of-sync replicas of the brokers that this process is responsible for.
-func (s *Sidecar) pollReplicaLag(ctx context.Context) {
+var _ = declare("replica lag polling", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
 	var meter replicalag.Meter
-	for pause.About(ctx, replicaLagInterval) == nil {
-		s.readReplicaLag(ctx, &meter)
+	return &schedule.Measurement{
+		Every: schedule.Fixed(replicaLagInterval), IsDelayed: true,
+		Take: func(ctx context.Context) { s.readReplicaLag(ctx, &meter) },
 	}
-}
+})
 
+// readReplicaLag measures the out-of-sync replicas of the brokers that this process is responsible for.
 func (s *Sidecar) readReplicaLag(ctx context.Context, meter *replicalag.Meter) {
 	v := s.View()
 	if s.clients.queries == nil || !v.MetadataKnown() {
@@ -43,7 +43,9 @@ func (s *Sidecar) readReplicaLag(ctx context.Context, meter *replicalag.Meter) {
 			b, exists := v.Image.Cluster().Broker(id)
 			return isOwn(id) && exists && !b.Fenced && !b.InControlledShutdown
 		},
-		Broker: func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(s.clients.queries, id) },
+		Broker: func(id kafka.NodeID) logends.Reader {
+			return logends.NewBroker(id, backpressure.Broker(s.clients.queries, id))
+		},
 	}
 	ctx, cancel := inflight.WithTimeout(ctx, replicaLagTimeout)
 	defer cancel()

@@ -9,6 +9,9 @@
 // reports as loading. With TLS and SCRAM, a connection takes six round trips, during which franz-go sends that broker nothing
 // else. The query therefore connects to all brokers concurrently, and previews the group from their responses.
 //
+// Periodic work is a measurement, which one file declares (measurements.go) and package schedule runs. Work that follows events or retries, such as
+// reading a log or the backfill, is a task with a loop of its own (tasks.go).
+//
 // The group, topic and broker rules are the only settings that change without a restart of the worker. A task polls the
 // configuration file, and swaps an immutable grouprules.List, which callers fetch for each use.
 package sidecar
@@ -29,6 +32,7 @@ import (
 	"github.com/kraftside/kraftside/internal/alerting/notify"
 	"github.com/kraftside/kraftside/internal/collect/contact"
 	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/collect/trafficwatch"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/health"
@@ -59,23 +63,23 @@ type Sidecar struct {
 	node     kafka.NodeID
 	scope    pipeline.Scope
 
-	store        *store.Store // nil if persistence is disabled
-	pipeline     *pipeline.Pipeline
-	meter        *telemetry.Meter
-	server       *server
-	admin        *adminEndpoint
-	exporter     *telemetry.Exporter // nil if export is disabled
-	events       *web.Events
-	lag          *lag.Tracker // nil if lag tracking is disabled
-	ends         ends
-	topicOffsets topicOffsets
-	health       health.Cache // for status and metrics
-	rules        *liveRules
-	loadOrder    *loadorder.Order
-	brokerLog    *brokerLog
-	readings     *readings.Registry
-	contacts     *contact.Watcher      // nil without bootstrap brokers
-	traffic      *trafficwatch.Watcher // nil unless the topics' traffic is watched
+	store     *store.Store // nil if persistence is disabled
+	pipeline  *pipeline.Pipeline
+	meter     *telemetry.Meter
+	server    *server
+	admin     *adminEndpoint
+	exporter  *telemetry.Exporter // nil if export is disabled
+	events    *web.Events
+	lag       *lag.Tracker // nil if lag tracking is disabled
+	ends      ends
+	scheduler schedule.Scheduler
+	health    health.Cache // for status and metrics
+	rules     *liveRules
+	loadOrder *loadorder.Order
+	brokerLog *brokerLog
+	readings  *readings.Registry
+	contacts  *contact.Watcher      // nil without bootstrap brokers
+	traffic   *trafficwatch.Watcher // nil unless the topics' traffic is watched
 	// sampleTraffic is nil except in a one-shot query, which keeps its code out of kraftside-run.
 	sampleTraffic func(context.Context, *pipeline.View, []image.Topic) []*api.TopicTraffic
 
@@ -104,7 +108,7 @@ type Sidecar struct {
 	claims       alerts.Claims
 	notices      alerts.Notices
 	notifier     *atomic.Pointer[notify.Notifier] // the latest one, also of a predecessor in this process; holds nil without notifications
-	statusRead   atomic.Bool                      // see readConnectStatus
+	statusRead   atomic.Bool                      // see measureConnectStatus
 	wrongNodeID  atomic.Pointer[api.Reason]
 	locateErr    error // why the log directory was not found at startup, or nil
 
@@ -138,7 +142,7 @@ func (s *Sidecar) run(ctx context.Context) error {
 		s.log.Debug("using this configuration", "configuration", effective)
 	}
 	if s.lacksReceiver() {
-		s.log.Warn("no receiver is configured, so nobody is paged", "remedy", "see kraftside help notifications")
+		s.log.Warn("no receiver is configured, so no notifications are sent", "remedy", "see kraftside help notifications")
 	}
 	if k := &s.config.Kafka; len(k.IgnoredProperties) > 0 {
 		s.log.Info("ignoring client properties", "file", k.CommandConfig, "properties", k.IgnoredProperties)
@@ -414,10 +418,7 @@ func (s *Sidecar) tick(ctx context.Context) {
 		if s.store != nil {
 			s.logs.noteStore(s.log, s.store.Status())
 		}
-		if again >= time.Second {
-			again = time.Until(pause.Align(time.Now().Add(again)))
-		}
-		timer := time.NewTimer(again)
+		timer := time.NewTimer(pause.Aligned(again))
 		select {
 		case <-ctx.Done():
 			timer.Stop()

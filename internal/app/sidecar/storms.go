@@ -1,15 +1,18 @@
 package sidecar
 
 import (
+	"context"
+
 	"github.com/kraftside/kraftside/internal/collect/logends"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/collect/stormwatch"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/kafka"
 )
 
-func (s *Sidecar) newStormWatcher() *stormwatch.Watcher {
-	return &stormwatch.Watcher{View: s.View, Readings: s.readings, Source: s.tailSource}
-}
+var _ = declare("the producer ID storm check", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	return (&stormwatch.Watcher{View: s.View, Readings: s.readings, Source: s.tailSource}).Measurement()
+})
 
 // tailSource returns the source for the batch headers of a broker's partitions, or nil if this process may not read them.
 func (s *Sidecar) tailSource(id kafka.NodeID) stormwatch.Source {
@@ -17,9 +20,9 @@ func (s *Sidecar) tailSource(id kafka.NodeID) stormwatch.Source {
 	case !s.isOurs(id) || s.lag == nil:
 		return nil
 	case s.ends.disk != nil:
-		return stormwatch.Disk{Reader: s.ends.disk, Dirs: s.offsetsDirs()}
+		return stormwatch.Disk{Reader: s.recentReader(id), Dirs: s.offsetsDirs()}
 	case s.config.Lag.FetchBatchHeaders:
-		return stormwatch.Fetcher{Reader: s.endsReader(id), Broker: backpressure.Broker(s.clients.queries, id)}
+		return stormwatch.Fetcher{Reader: s.recentReader(id), Broker: backpressure.Broker(s.clients.queries, id)}
 	case id == s.node && (s.location.Dir != "" || len(s.config.Offsets.Dirs) > 0):
 		return stormwatch.Disk{Reader: logends.NewDir(s.offsetsDirs()), Dirs: s.offsetsDirs()}
 	}

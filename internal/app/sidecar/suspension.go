@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 )
 
 const (
@@ -22,18 +22,18 @@ const (
 // concurrent use.
 type suspension struct {
 	mu           sync.Mutex
-	running      time.Time // when the process was last seen running; zero unless watch is active
+	running      time.Time // when the process was last seen running; zero unless the check is active
 	began, ended time.Time // of the last suspension
 }
 
-// watch notes every second that the process is running, until ctx ends.
-func (s *suspension) watch(ctx context.Context) {
-	s.setRunning(time.Now())
-	defer s.setRunning(time.Time{})
-	for pause.About(ctx, time.Second) == nil {
-		s.since(time.Now())
+var _ = declare("the suspension check", withSources, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	s.suspension.setRunning(time.Now())
+	return &schedule.Measurement{
+		Every: schedule.Fixed(time.Second),
+		Take:  func(context.Context) { s.suspension.since(time.Now()) },
+		Stop:  func() { s.suspension.setRunning(time.Time{}) },
 	}
-}
+})
 
 func (s *suspension) setRunning(at time.Time) {
 	s.mu.Lock()

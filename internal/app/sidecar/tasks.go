@@ -6,11 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/platform/pause"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/pipeline"
 )
 
 const (
@@ -31,7 +28,10 @@ type tasks = map[string]func(context.Context)
 // tasks returns all of a sidecar's loops. A task calls restart to have the whole sidecar rebuilt.
 func (s *Sidecar) tasks(restart context.CancelCauseFunc) tasks {
 	all := s.sourceTasks(restart)
-	maps.Copy(all, s.periodicTasks())
+	maps.Copy(all, s.measurementTasks(afterAnswer))
+	if s.notifies() {
+		maps.Copy(all, s.notifyTasks())
+	}
 	all["the HTTP listener"], all["the Admin API listener"] = s.server.run, s.admin.run
 	all["the cluster id check"] = restartOnError(restart, s.identify)
 	if s.exporter != nil {
@@ -40,67 +40,23 @@ func (s *Sidecar) tasks(restart context.CancelCauseFunc) tasks {
 	return all
 }
 
-// sourceTasks returns the loops that feed the pipeline.
+// sourceTasks returns the loops that feed the pipeline, and the measurements that start with them.
 func (s *Sidecar) sourceTasks(restart context.CancelCauseFunc) tasks {
 	all := tasks{
-		"the pipeline clock":             s.tick,
-		"the metadata log tail":          s.readMetadata,
-		"the offsets topic tail":         s.readGroups,
-		"broker configuration polling":   s.pollBrokerConfigs,
-		"broker metadata offset polling": s.pollAppliedOffset,
-		"the node id check":              s.checkNodeID,
-		"the history backfill":           s.backfill,
-		"the suspension check":           s.suspension.watch,
-		"the bootstrap fallback":         s.fallBackToStoredBrokers,
-		"the access level check":         restartOnError(restart, s.watchAccess),
-		"the log directory check":        restartOnError(restart, s.awaitLocation),
-		"the store directory check":      restartOnError(restart, s.awaitStore),
+		"the pipeline clock":        s.tick,
+		"the metadata log tail":     s.readMetadata,
+		"the offsets topic tail":    s.readGroups,
+		"the history backfill":      s.backfill,
+		"the bootstrap fallback":    s.fallBackToStoredBrokers,
+		"the access level check":    restartOnError(restart, s.watchAccess),
+		"the log directory check":   restartOnError(restart, s.awaitLocation),
+		"the store directory check": restartOnError(restart, s.awaitStore),
 	}
 	if len(s.config.Kafka.Bootstrap) > 0 {
 		all["unreadable group polling"] = s.pollUnreadableGroups
 	}
-	if s.contacts != nil && s.config.Focus == "" {
-		all["the listener checks"] = s.contacts.Run
-	}
-	if s.config.ReadsConnectStatus() {
-		all["the Kafka Connect status tail"] = s.readConnectStatus
-	}
-	s.brokerLog.addTasks(all, s.View)
-	if s.node != kafka.NoNode {
-		all["the OOM kill check"] = s.watchOOMKills
-	}
-	if s.brokerLog != nil {
-		all["the broker log status"] = s.publishLogStatus
-	}
-	return all
-}
-
-// periodicTasks returns the loops that measure what neither log has, and diagnose the groups.
-func (s *Sidecar) periodicTasks() tasks {
-	all := tasks{
-		"classic group polling":       s.pollCoordinators,
-		"share group offset polling":  s.pollShareOffsets,
-		"quorum voter polling":        s.pollVoters,
-		"the group rules check":       s.watchRules,
-		"replica lag polling":         s.pollReplicaLag,
-		"the disk check":              s.newDiskWatcher().Run,
-		"the producer ID storm check": s.newStormWatcher().Run,
-		"the lag loop":                s.trackLag,
-	}
-	if s.config.Lag.Metrics.Partitions == config.PartitionsKafkaExporter {
-		all["topic offset polling"] = s.pollTopicOffsets
-	}
-	if s.traffic != nil {
-		all["topic traffic polling"] = s.traffic.Run
-	}
-	if s.scope == pipeline.Local {
-		all["the readings exchange"] = s.exchangeReadings
-	}
-	if s.notifies() {
-		maps.Copy(all, s.notifyTasks()) // which also maintain the incidents
-	} else {
-		all["incident tracking"] = s.trackIncidents
-	}
+	s.brokerLog.addTasks(all)
+	maps.Copy(all, s.measurementTasks(withSources))
 	return all
 }
 

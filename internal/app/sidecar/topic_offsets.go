@@ -3,112 +3,77 @@ package sidecar
 import (
 	"context"
 	"maps"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
-	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
+	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/replay/pollreport"
-	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/kafka"
 )
 
-const (
-	topicEndsInterval   = 5 * time.Second
-	topicStartsInterval = 15 * time.Second
-	topicOffsetsTimeout = 10 * time.Second
-	// topicOffsetsKept is the age up to which an offset outlasts a failed request, as during a leader election.
-	topicOffsetsKept = 30 * time.Second
-)
+// topicOffsetsKept is the age up to which an offset outlasts a failed request, or a leader election.
+const topicOffsetsKept = 30 * time.Second
 
-// topicOffsets holds the offsets for kafka_exporter's topic metrics. The lag tracker cannot provide them, because it
-// only samples the partitions that groups consume. They are polled in the background, so that a scrape never waits for a broker.
-type topicOffsets struct {
-	// These fields belong to the polling goroutine. Readers are kept because they remember the topics that a broker has denied.
-	requests inflight.Set[kafka.NodeID]
-	readers  map[kafka.NodeID]logends.Reader
-
-	mu           sync.Mutex
-	starts, ends offsetSamples
-}
-
-type offsetSamples map[lag.Partition]logends.Offset
-
-// pollTopicOffsets keeps s.topicOffsets up to date until ctx is done.
-func (s *Sidecar) pollTopicOffsets(ctx context.Context) {
+// kafka_exporter's topic metrics also need the partitions that no group consumes. Those are read in the background, so that a scrape
+// never waits for a broker.
+var _ = declare("topic offset polling", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.lag == nil || s.config.Lag.Metrics.Partitions != config.PartitionsKafkaExporter {
+		return nil
+	}
 	series := s.lagSeries()
-	for delay := time.Duration(0); pause.About(ctx, delay) == nil; {
+	var interval time.Duration
+	take := func(ctx context.Context) {
 		byLeader := series.TopicPartitions(s.View().Known(), time.Now())
-		s.topicOffsets.poll(ctx, byLeader, s.endsReader)
-		if delay = max(topicEndsInterval, s.config.Lag.Interval); byLeader == nil { // the metadata is not current
-			delay = time.Second / 4
+		for id, partitions := range byLeader {
+			s.leader(id).Watch(ctx, partitions)
+		}
+		if interval = max(logends.WatchInterval, s.config.Lag.Interval); byLeader == nil { // the metadata is not current
+			interval = time.Second / 4
 		}
 	}
-}
+	return &schedule.Measurement{Stage: schedule.Reuse, Every: func() time.Duration { return interval }, Take: take}
+})
 
-// poll queries each leader that has responded to the previous poll.
-func (t *topicOffsets) poll(ctx context.Context, byLeader map[kafka.NodeID][]lag.Partition, newReader func(kafka.NodeID) logends.Reader) {
-	t.requests.Collect(0)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.readers == nil {
-		t.readers, t.starts, t.ends = make(map[kafka.NodeID]logends.Reader), make(offsetSamples), make(offsetSamples)
-	}
-	for _, samples := range []offsetSamples{t.starts, t.ends} {
-		maps.DeleteFunc(samples, func(_ lag.Partition, o logends.Offset) bool { return time.Since(o.At) > pollreport.MaxAge })
-	}
-	for leader, partitions := range byLeader {
-		if t.readers[leader] == nil {
-			t.readers[leader] = newReader(leader)
+// topicOffsets implements telemetry.KafkaExporter.Offsets. It is safe for concurrent use.
+func (s *Sidecar) topicOffsets(byLeader map[kafka.NodeID][]lag.Partition) map[lag.Partition]lag.End {
+	s.ends.mu.Lock()
+	tables := maps.Clone(s.ends.leaders)
+	s.ends.mu.Unlock()
+	offsets := make(map[lag.Partition]lag.End)
+	var old []lag.Partition
+	for id, partitions := range byLeader {
+		if tables[id] != nil {
+			addLatest(offsets, tables[id], partitions, pollreport.MaxAge)
 		}
-		reader := t.readers[leader]
-		due := slices.DeleteFunc(slices.Clone(partitions), func(p lag.Partition) bool {
-			return time.Since(t.starts[p].At) < topicStartsInterval-time.Second
-		})
-		t.requests.Start(leader, func() func() {
-			t.refresh(ctx, t.starts, due, reader.Starts)
-			t.refresh(ctx, t.ends, partitions, reader.Ends)
-			return func() {}
-		})
-	}
-}
-
-func (t *topicOffsets) refresh(
-	ctx context.Context, samples offsetSamples, partitions []lag.Partition,
-	read func(context.Context, []lag.Partition) (map[lag.Partition]logends.Offset, error),
-) {
-	ctx, cancel := inflight.WithTimeout(ctx, topicOffsetsTimeout)
-	defer cancel()
-	offsets, _ := read(ctx, partitions) // the lag tracker reports problems with the same source
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, p := range partitions {
-		if o, ok := offsets[p]; ok && o.Err == nil {
-			samples[p] = o
-		} else if time.Since(samples[p].At) > topicOffsetsKept {
-			delete(samples, p)
-		}
-	}
-}
-
-// read implements telemetry.KafkaExporter.Offsets. It is safe for concurrent use.
-func (t *topicOffsets) read(byLeader map[kafka.NodeID][]lag.Partition) map[lag.Partition]lag.End {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	offsets, now := make(map[lag.Partition]lag.End, len(t.ends)), time.Now()
-	for _, partitions := range byLeader {
 		for _, p := range partitions {
-			e := lag.End{Partition: p, Start: -1, End: -1}
-			if end, ok := t.ends[p]; ok {
-				e.End, e.Age = end.Offset, now.Sub(end.At).Milliseconds()
+			if e, isKnown := offsets[p]; !isKnown || e.Age > logends.WatchInterval.Milliseconds() {
+				old = append(old, p)
 			}
-			if start, ok := t.starts[p]; ok && start.Offset <= e.End { // otherwise it may belong to a deleted topic of that name
-				e.Start = start.Offset
-			}
-			offsets[p] = e
+		}
+	}
+	for _, table := range tables { // another broker may have led those partitions since
+		addLatest(offsets, table, old, topicOffsetsKept)
+	}
+	for _, p := range old {
+		if _, isKnown := offsets[p]; !isKnown {
+			offsets[p] = lag.End{Partition: p, Start: -1, End: -1}
 		}
 	}
 	return offsets
+}
+
+// addLatest adds a table's offsets of some partitions, unless they are older than maxAge or than those that offsets has.
+func addLatest(offsets map[lag.Partition]lag.End, table *logends.Leader, partitions []lag.Partition, maxAge time.Duration) {
+	for e, isCurrent := range table.Latest(partitions) {
+		isRecent := e.Age <= topicOffsetsKept.Milliseconds() || isCurrent && e.Age <= maxAge.Milliseconds()
+		if other, hasOther := offsets[e.Partition]; !isRecent || hasOther && other.Age < e.Age {
+			continue
+		}
+		if e.Start > e.End { // it may belong to a deleted topic of that name
+			e.Start = -1
+		}
+		offsets[e.Partition] = e
+	}
 }

@@ -4,11 +4,19 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/collect/trafficwatch"
 	"github.com/kraftside/kraftside/internal/config"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/kafka"
 )
+
+var _ = declare("topic traffic polling", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.traffic == nil {
+		return nil
+	}
+	return s.traffic.Measurement()
+})
 
 // newTrafficWatcher returns nil if the topics' traffic is not watched. A one-shot query is too short to learn a baseline.
 func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
@@ -16,7 +24,7 @@ func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
 		return nil
 	}
 	return trafficwatch.New(trafficwatch.Config{
-		View: s.View, Registry: traffic.NewRegistry(), Rules: s.groupRules, NewReader: s.endsReader,
+		View: s.View, Registry: traffic.NewRegistry(), Rules: s.groupRules, NewReader: s.recentReader,
 		ReadsDisk: s.config.EndsSource() == config.LagDir,
 		AskPeer: func(ctx context.Context, broker kafka.NodeID, request []byte) ([]byte, error) {
 			return s.server.handler.AskPeerForTraffic(ctx, broker, request) // the server is created later
@@ -24,7 +32,7 @@ func (s *Sidecar) newTrafficWatcher() *trafficwatch.Watcher {
 	})
 }
 
-// readsEnds reports whether endsReader has a source.
+// readsEnds reports whether newEndsReader has a source.
 func (s *Sidecar) readsEnds() bool {
 	source := s.config.EndsSource()
 	return source == config.LagDir || source == config.LagKafka

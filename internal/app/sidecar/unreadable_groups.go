@@ -44,7 +44,7 @@ func (s *Sidecar) awaitUnreadableGroups(ctx context.Context) {
 func (s *Sidecar) pollUnreadableGroups(ctx context.Context) {
 	await := func(ctx context.Context, hasAny bool) error {
 		for len(s.pipeline.UnreadableGroups()) > 0 != hasAny {
-			if err := pause.For(ctx, s.unreadableCheck()); err != nil {
+			if err := pause.About(ctx, s.unreadableCheck()); err != nil {
 				return err
 			}
 		}

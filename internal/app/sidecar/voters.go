@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/platform/pause"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
-	"github.com/kraftside/kraftside/internal/requests/refusal"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -19,38 +18,35 @@ const (
 	// votersInterval allows one request in any 5 s, which is what the log sources leave of the budget (invariant 8).
 	votersInterval = 5 * time.Second
 	votersTimeout  = 2 * time.Second
-	// votersMaxBackoff limits the delay, which doubles with each consecutive failure.
-	votersMaxBackoff = time.Minute
-	// votersDenied is the delay after a refusal, which brokers log.
-	votersDenied = 5 * time.Minute
+	// promptVoters is the longest query that does not postpone the next one.
+	promptVoters = 100 * time.Millisecond
 )
 
-// pollVoters keeps the replication state of the quorum's voters up to date.
-func (s *Sidecar) pollVoters(ctx context.Context) {
+var votersBackoff = schedule.Backoff{First: votersInterval, Max: time.Minute, Denied: 5 * time.Minute}
+
+var _ = declare("quorum voter polling", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
 	if s.clients.quorum == nil {
-		return
+		return nil
 	}
-	defer s.pipeline.SetReplication(nil) // in case of a panic
-	watchVoters(ctx, s.pipeline, s.node, func(ctx context.Context, via kafka.NodeID) ([]metadatalog.Replication, error) {
+	return measureVoters(s.pipeline, s.node, func(ctx context.Context, via kafka.NodeID) ([]metadatalog.Replication, error) {
 		voters, err := metadatalog.DescribeReplication(ctx, backpressure.Broker(s.clients.quorum, via))
 		if err != nil {
 			s.log.Debug("cannot query the quorum's voters", "broker", via, "error", err)
 		}
 		return voters, err
 	})
-}
+})
 
-// watchVoters queries the voters through a running broker until ctx ends. It starts with the broker via, and chooses
-// another one after a failure.
-func watchVoters(
-	ctx context.Context, p *pipeline.Pipeline, via kafka.NodeID,
-	query func(context.Context, kafka.NodeID) ([]metadatalog.Replication, error),
-) {
+// measureVoters keeps the replication state of the quorum's voters up to date. It queries them through a running broker, starting with
+// via, and chooses another one after a failure. The backoff applies to all brokers, because they forward the query to the same controller.
+func measureVoters(
+	p *pipeline.Pipeline, via kafka.NodeID, query func(context.Context, kafka.NodeID) ([]metadatalog.Replication, error),
+) *schedule.Measurement {
 	// A source that is searching for the leader may use the whole request budget, so a query is sent only if the source
 	// also worked at the previous check.
-	worked, failures := true, 0
-	for delay := votersInterval; pause.For(ctx, delay) == nil; {
-		v := p.View()
+	worked, failures, interval := true, 0, votersInterval
+	take := func(ctx context.Context) {
+		began, v := time.Now(), p.View()
 		works := v.MetadataKnown() && v.Metadata.Problem == nil && v.Metadata.SilentSince.IsZero()
 		var voters []metadatalog.Replication
 		var err error
@@ -60,16 +56,18 @@ func watchVoters(
 			cancel()
 		}
 		p.SetReplication(voters)
-		worked, delay = works, votersInterval
-		switch {
-		case refusal.IsPermanent(err):
-			delay = votersDenied
-		case err != nil: // every broker forwards the query to the same controller
-			failures++
-			via, delay = kafka.NoNode, min(votersInterval<<min(failures-1, 4), votersMaxBackoff)
-		default:
+		worked, interval = works, votersInterval
+		if failures++; err == nil {
 			failures = 0
+		} else {
+			via, interval = kafka.NoNode, votersBackoff.After(failures, err)
 		}
+		if took := time.Since(began); took > promptVoters {
+			interval += took + time.Second/2 // the request may have been sent late, and the interval is rounded
+		}
+	}
+	return &schedule.Measurement{
+		Every: func() time.Duration { return interval }, IsDelayed: true, Take: take, Stop: func() { p.SetReplication(nil) },
 	}
 }
 

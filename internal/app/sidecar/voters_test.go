@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
@@ -24,7 +25,7 @@ func TestWatchVoters(t *testing.T) {
 			`RegisterBrokerRecord {"brokerId":2,"brokerEpoch":1,"fenced":false}`)
 		var queries atomic.Int32
 		var hangs, denies atomic.Bool
-		go watchVoters(t.Context(), c.Pipeline, 1,
+		go new(schedule.Scheduler).Run(t.Context(), measureVoters(c.Pipeline, 1,
 			func(ctx context.Context, via kafka.NodeID) ([]metadatalog.Replication, error) {
 				queries.Add(1)
 				assert.EqualValues(t, 2, via, "the local broker is fenced")
@@ -36,7 +37,7 @@ func TestWatchVoters(t *testing.T) {
 					return nil, kerr.ClusterAuthorizationFailed
 				}
 				return []metadatalog.Replication{{Voter: 1}}, nil
-			})
+			}))
 		expect := func(after time.Duration, sent int, known bool, why string) {
 			time.Sleep(after) // simulated time
 			synctest.Wait()
@@ -52,6 +53,6 @@ func TestWatchVoters(t *testing.T) {
 		expect(votersInterval+votersTimeout, 1, false, "an old response is not kept")
 		hangs.Store(false)
 		denies.Store(true)
-		expect(votersDenied, 1, false, "a denied query is rarely repeated")
+		expect(votersBackoff.Denied, 1, false, "a denied query is rarely repeated")
 	})
 }

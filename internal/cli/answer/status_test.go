@@ -44,7 +44,7 @@ func TestStatusSaysThatNobodyIsPaged(t *testing.T) {
 	s := healthyStatus()
 	require.NotContains(t, statusText(s, display.TextFormat), "paged")
 	s.NoReceiver = true
-	require.Regexp(t, `(?s)^NO PROBLEM SEEN .*\nalerts +no receiver, so nobody is paged; see kraftside help notifications\n`, statusText(s, display.TextFormat))
+	require.Regexp(t, `(?s)^NO PROBLEM SEEN .*\nalerts +no receiver, so no notifications are sent; see kraftside help notifications\n`, statusText(s, display.TextFormat))
 }
 
 func TestStatusLeadsWithWhatIsBroken(t *testing.T) {

@@ -35,7 +35,7 @@ var simRoutes = []string{
 	"/v1/explanation?group=GROUP", "/v1/summaries", "/v1/timeline?last=48h", "/v1/brokers", "/v1/rebalances?limit=20",
 	"/v1/advice", "/v1/offset-events", "/v1/coverage", "/v1/coverage?group=GROUP", "/v1/backfill {}",
 	"/v1/changes?limit=20", "/v1/topics", "/v1/topics/TOPIC", "/v1/subscriptions?first=a&last=z", "/v1/verify",
-	"/v1/events", "/v1/ends {}", "/v1/openapi.json", "/v1/incidents", "/v1/alert-claims", "/v1/alert-records", "/v1/readings",
+	"/v1/events", "/v1/ends {}", "/v1/openapi.json", "/v1/incidents", "/v1/snapshot?readings&claims&records",
 	"/v1/lag?group=GROUP", "/v1/report?group=GROUP", "/v1/broker-log {}",
 	"/v1/diagnosis", "/v1/diagnosis?broker=BROKER", "/v1/diagnosis?topic=TOPIC",
 	`/v1/whatif [{"kind":"rack","broker":BROKER,"rack":"elsewhere"}]`,

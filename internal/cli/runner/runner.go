@@ -12,6 +12,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"syscall"
 	"time"
@@ -54,6 +55,10 @@ func (r *Runner) Run(out *display.Output) error {
 	defer forceExitAfterLimit(ctx, os.Exit)()
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
+	}
+	if os.Getenv("GOMAXPROCS") == "" {
+		// The instance is idle most of the time, and each further thread would spin whenever one of its goroutines wakes another.
+		runtime.GOMAXPROCS(1)
 	}
 	if r.follow {
 		sidecar.Follow(ctx, following(r.settings, out.Err))

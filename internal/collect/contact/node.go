@@ -222,16 +222,16 @@ func (n *node) bestListener(network Network) (best *listener) {
 }
 
 // isContactDue takes whether kraftside's own failing connections are the only reason for a check. A response then settles the question,
-// and frequent checks would only add to the load of a broker that drops connections.
+// and frequent checks would only add to the load of a broker that drops connections. A check is due in the round nearest to its time.
 func (n *node) isContactDue(now time.Time, isOnlyLockedOut bool) bool {
 	c := &n.contact
 	isFailing := c.State != readings.Responds
 	lasted := time.Duration(c.At-c.Since) * time.Millisecond
 	switch {
 	case isOnlyLockedOut && !isFailing, n.isSuspect && isFailing && lasted >= listenerInterval:
-		return now.Sub(n.checkedAt) >= slowAfter
+		return now.Sub(n.checkedAt) >= slowAfter-roundInterval/2
 	case n.isSuspect && lasted >= slowAfter:
-		return now.Sub(n.checkedAt) >= slowInterval
+		return now.Sub(n.checkedAt) >= slowInterval-roundInterval/2
 	}
 	return true
 }

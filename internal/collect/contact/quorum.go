@@ -82,7 +82,7 @@ func (q *quorum) mayAsk(n *node, now time.Time) bool {
 }
 
 func (q *quorum) asking(now time.Time) {
-	q.nextQuestion = now.Add(askAfterSilence)
+	q.nextQuestion = now.Add(askAfterSilence - roundInterval/10) // or it would miss its round by milliseconds
 	q.isAsking = true
 }
 

@@ -16,9 +16,9 @@ import (
 
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups/offsetslog"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -79,35 +79,43 @@ type role struct {
 	isController bool
 }
 
-// New returns a Watcher. It sends nothing until Run is called.
+// New returns a Watcher. It sends nothing until its Measurement is taken.
 func New(c Config) *Watcher { return &Watcher{Config: c} }
 
 // IsSettled reports whether the first rounds have shown that the quorum works, or for how long it has not. It is safe to call
 // while the Watcher runs.
 func (w *Watcher) IsSettled() bool { return w.isSettled.Load() }
 
-// Run checks the nodes until ctx is done.
-func (w *Watcher) Run(ctx context.Context) {
+// Measurement returns the rounds of checks, starting without any knowledge of the nodes.
+func (w *Watcher) Measurement() *schedule.Measurement {
 	w.nodes, w.inFlight = make(map[role]*node), 0
 	w.quorum = quorum{sentinel: kafka.NoNode}
-	defer w.withdraw()
-	defer w.checks.Finish()
-	for {
-		began, interval := time.Now(), roundInterval
-		if w.IsHurried() {
-			interval = hurriedInterval
-		}
-		if v := w.View(); v.MetadataKnown() {
-			w.round(ctx, v, began)
-			w.checks.Collect(interval - interval/10)
-			w.publish()
-		} else if w.IsHurried() {
-			interval /= 10
-		}
-		if pause.For(ctx, interval-time.Since(began)) != nil {
-			return
-		}
+	var interval time.Duration
+	return &schedule.Measurement{
+		Every:       func() time.Duration { return interval },
+		NeverPauses: true,
+		Take:        func(ctx context.Context) { interval = w.checkNodes(ctx) },
+		Stop: func() {
+			defer w.withdraw()
+			w.checks.Finish()
+		},
 	}
+}
+
+// checkNodes runs a round, and returns the interval until the next one.
+func (w *Watcher) checkNodes(ctx context.Context) time.Duration {
+	began, interval := time.Now(), roundInterval
+	if w.IsHurried() {
+		interval = hurriedInterval
+	}
+	if v := w.View(); v.MetadataKnown() {
+		w.round(ctx, v, began)
+		w.checks.Collect(interval - interval/10)
+		w.publish()
+	} else if w.IsHurried() {
+		interval /= 10
+	}
+	return interval
 }
 
 // round starts the checks that are due.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups/offsetslog"
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/kafka"
@@ -59,7 +60,7 @@ func simulate(t *testing.T, local kafka.NodeID, mayProbe bool, test func(*world)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
-		running.Go(func() { New(c).Run(ctx) })
+		running.Go(func() { new(schedule.Scheduler).Run(ctx, New(c).Measurement()) })
 		defer running.Wait()
 		defer cancel()
 		pass(time.Minute)

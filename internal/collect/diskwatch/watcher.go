@@ -14,9 +14,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/diskforecast"
 	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/platform/volume"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/kafka"
@@ -82,14 +82,9 @@ func New(c Config) *Watcher {
 	return w
 }
 
-// Run reads the disks until ctx ends.
-func (w *Watcher) Run(ctx context.Context) {
-	for {
-		w.round(ctx)
-		if pause.About(ctx, interval) != nil {
-			return
-		}
-	}
+// Measurement returns the periodic reading of the disks.
+func (w *Watcher) Measurement() *schedule.Measurement {
+	return &schedule.Measurement{Every: schedule.Fixed(interval), Take: w.round}
 }
 
 // Look reads the disks for a one-shot query, and lists those that are nearly full.

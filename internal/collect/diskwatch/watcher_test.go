@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/platform/volume"
 	"github.com/kraftside/kraftside/kafka"
@@ -59,7 +60,7 @@ func watch(t *testing.T, node kafka.NodeID, dirs []string, setUp, check func(*wo
 		})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go watcher.Run(ctx)
+		go new(schedule.Scheduler).Run(ctx, watcher.Measurement())
 		check(w)
 	})
 }

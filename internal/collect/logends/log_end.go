@@ -20,7 +20,8 @@ func (d *Dir) LogEnd(p lag.Partition) Offset {
 	return Offset{Offset: max(on.ends[p], int64(files.End())), At: time.Now(), Err: err}
 }
 
-func (d *Dir) logEnds(_ context.Context, partitions []lag.Partition) map[lag.Partition]Offset {
+// LogEnds implements Reader.
+func (d *Dir) LogEnds(_ context.Context, partitions []lag.Partition) map[lag.Partition]Offset {
 	ends := make(map[lag.Partition]Offset, len(partitions))
 	for _, p := range partitions {
 		ends[p] = d.LogEnd(p)
@@ -32,7 +33,8 @@ func (d *Dir) logEnds(_ context.Context, partitions []lag.Partition) map[lag.Par
 // (ListOffsetsRequest.DEBUGGING_REPLICA_ID). It needs no further ACL.
 const debuggingReplica = -2
 
-func (b *Broker) logEnds(ctx context.Context, partitions []lag.Partition) map[lag.Partition]Offset {
+// LogEnds implements Reader.
+func (b *Broker) LogEnds(ctx context.Context, partitions []lag.Partition) map[lag.Partition]Offset {
 	req := newListOffsets(readUncommitted)
 	req.ReplicaID = debuggingReplica
 	for _, p := range partitions {

@@ -46,7 +46,7 @@ func TestRates(t *testing.T) {
 		}
 		require.Equal(t, 50, reader.ends)
 		require.InDelta(t, lookupBurst+90*lookupRate, reader.cost, maxRequests)
-		require.Less(t, len(leader.wanted), 700, "partitions that are no longer requested are not read")
+		require.Less(t, len(leader.rows), 700, "partitions that are no longer requested are not read")
 	})
 }
 

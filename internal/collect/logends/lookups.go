@@ -82,7 +82,7 @@ func (l *Leader) run(ctx context.Context, lookups []lag.Lookup) (found []lag.Fou
 	if logs == nil {
 		return found, cost
 	}
-	ends := l.reader.logEnds(ctx, logs)
+	ends := l.reader.LogEnds(ctx, logs)
 	for _, one := range lookups {
 		if !one.LogEnd {
 			continue

@@ -9,10 +9,11 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
 )
 
@@ -22,15 +23,9 @@ const (
 	maxTotal    = 5000
 	// maxExamined limits the search for those replicas.
 	maxExamined = 50_000
-
-	debuggingReplicaID = -2
-	latest, earliest   = -1, -2
 )
 
-type partition struct {
-	topic  string
-	number int32
-}
+type partition = lag.Partition
 
 // set identifies a broker's established replicas, or those that are being added to it.
 type set struct {
@@ -49,7 +44,7 @@ type Cluster struct {
 	Health *health.Health
 	// Measures reports whether a broker's replicas should be measured.
 	Measures func(kafka.NodeID) bool
-	Broker   func(kafka.NodeID) kmsg.Requestor
+	Broker   func(kafka.NodeID) logends.Reader
 }
 
 // Meter keeps the trends between readings. The zero value is ready to use. It is not safe for concurrent use.
@@ -61,11 +56,16 @@ type Meter struct {
 // that is involved, and none if all replicas are in sync.
 func (m *Meter) Read(ctx context.Context, c Cluster, now int64) map[kafka.NodeID]*readings.Replicas {
 	selected := selectReplicas(c)
-	ends := listOffsets(ctx, c, latest, selected, func(s set, _ partition, leader kafka.NodeID) []kafka.NodeID {
+	readEnds := func(r logends.Reader, of []partition) map[partition]logends.Offset { return r.LogEnds(ctx, of) }
+	readStarts := func(r logends.Reader, of []partition) map[partition]logends.Offset {
+		starts, _ := r.Starts(ctx, of) // the findings omit the lag
+		return starts
+	}
+	ends := listOffsets(c, readEnds, selected, func(s set, _ partition, leader kafka.NodeID) []kafka.NodeID {
 		return []kafka.NodeID{s.follower, leader}
 	})
 	// An empty replica is at offset 0, but need not copy the messages that retention has deleted.
-	starts := listOffsets(ctx, c, earliest, selected, func(s set, p partition, leader kafka.NodeID) []kafka.NodeID {
+	starts := listOffsets(c, readStarts, selected, func(s set, p partition, leader kafka.NodeID) []kafka.NodeID {
 		if end, isKnown := ends[s.follower][p]; isKnown && end == 0 {
 			return []kafka.NodeID{leader}
 		}
@@ -88,14 +88,14 @@ func (m *Meter) Read(ctx context.Context, c Cluster, now int64) map[kafka.NodeID
 		if len(positions) == 0 {
 			continue
 		}
-		lag := trends[s].add(positions, replicas, now)
+		measured := trends[s].add(positions, replicas, now)
 		if lags[s.follower] == nil {
 			lags[s.follower] = &readings.Replicas{At: now}
 		}
 		if s.isAdding {
-			lags[s.follower].Adding = lag
+			lags[s.follower].Adding = measured
 		} else {
-			lags[s.follower].Lagging = lag
+			lags[s.follower].Lagging = measured
 		}
 	}
 	m.trends = trends
@@ -123,7 +123,7 @@ func selectReplicas(c Cluster) map[set]*selection {
 				all[s].isPartial = true
 				continue
 			}
-			all[s].leaders[partition{p.Topic, p.Number}] = p.Leader
+			all[s].leaders[partition{Topic: p.Topic, Number: p.Number}] = p.Leader
 			total++
 		}
 	}
@@ -132,54 +132,31 @@ func selectReplicas(c Cluster) map[set]*selection {
 
 // listOffsets queries brokers concurrently, and omits the offsets that they do not return. sources names the brokers to query about a replica.
 func listOffsets(
-	ctx context.Context, c Cluster, timestamp int64, selected map[set]*selection, sources func(set, partition, kafka.NodeID) []kafka.NodeID,
+	c Cluster, read func(logends.Reader, []partition) map[partition]logends.Offset,
+	selected map[set]*selection, sources func(set, partition, kafka.NodeID) []kafka.NodeID,
 ) map[kafka.NodeID]map[partition]int64 {
-	wanted := make(map[kafka.NodeID]map[string][]int32)
+	wanted := make(map[kafka.NodeID][]partition)
 	for s, replicas := range selected {
 		for p, leader := range replicas.leaders {
 			for _, id := range sources(s, p, leader) {
-				if wanted[id] == nil {
-					wanted[id] = make(map[string][]int32)
-				}
-				if !slices.Contains(wanted[id][p.topic], p.number) { // a broker rejects duplicates
-					wanted[id][p.topic] = append(wanted[id][p.topic], p.number)
-				}
+				wanted[id] = append(wanted[id], p)
 			}
 		}
 	}
 	all := make(map[kafka.NodeID]map[partition]int64)
 	var requests sync.WaitGroup
-	for id, topics := range wanted {
+	for id, partitions := range wanted {
 		offsets, broker := make(map[partition]int64), c.Broker(id)
 		all[id] = offsets
-		requests.Go(func() { query(ctx, broker, timestamp, topics, offsets) })
+		sorting.Func(partitions, partition.Compare)
+		requests.Go(func() {
+			for p, o := range read(broker, slices.Compact(partitions)) { // a broker rejects duplicates
+				if o.Err == nil && o.Offset >= 0 {
+					offsets[p] = o.Offset
+				}
+			}
+		})
 	}
 	requests.Wait()
 	return all
-}
-
-func query(ctx context.Context, broker kmsg.Requestor, timestamp int64, topics map[string][]int32, offsets map[partition]int64) {
-	req := kmsg.NewPtrListOffsetsRequest()
-	req.ReplicaID = debuggingReplicaID
-	for name, numbers := range topics {
-		topic := kmsg.ListOffsetsRequestTopic{Topic: name}
-		for _, number := range numbers {
-			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition = number
-			p.Timestamp = timestamp
-			topic.Partitions = append(topic.Partitions, p)
-		}
-		req.Topics = append(req.Topics, topic)
-	}
-	resp, err := req.RequestWith(ctx, broker)
-	if err != nil { // the findings omit the lag
-		return
-	}
-	for _, topic := range resp.Topics {
-		for i := range topic.Partitions {
-			if p := &topic.Partitions[i]; p.ErrorCode == 0 && p.Offset >= 0 {
-				offsets[partition{topic.Topic, p.Partition}] = p.Offset
-			}
-		}
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/kafka"
@@ -30,10 +31,12 @@ func (b *fakeBroker) Request(_ context.Context, r kmsg.Request) (kmsg.Response, 
 		topic := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
 		for _, asked := range t.Partitions {
 			p := kmsg.ListOffsetsResponseTopicPartition{Partition: asked.Partition, Offset: b.end}
-			if asked.Timestamp == earliest {
+			const earliest, debuggingReplicaID = -2, -2
+			isStart := asked.Timestamp == earliest
+			if isStart {
 				p.Offset = b.start
 			}
-			if b.refuses || req.ReplicaID != debuggingReplicaID {
+			if b.refuses || !isStart && req.ReplicaID != debuggingReplicaID {
 				p.ErrorCode = kerr.NotLeaderForPartition.Code
 			}
 			topic.Partitions = append(topic.Partitions, p)
@@ -57,7 +60,7 @@ func TestMeter(t *testing.T) {
 		brokers := map[kafka.NodeID]kmsg.Requestor{1: leader, 2: follower}
 		return meter.Read(t.Context(), Cluster{
 			Health: health.Of(c.View().Image, nil), Measures: func(kafka.NodeID) bool { return true },
-			Broker: func(id kafka.NodeID) kmsg.Requestor { return brokers[id] },
+			Broker: func(id kafka.NodeID) logends.Reader { return logends.NewBroker(id, brokers[id]) },
 		}, now)[2]
 	}
 	require.Nil(t, read())

@@ -16,8 +16,8 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/newproducers"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
@@ -61,10 +61,11 @@ type broker struct {
 	found      map[string]readings.NewProducers
 }
 
-// Run returns when ctx is done.
-func (w *Watcher) Run(ctx context.Context) {
-	for pause.About(ctx, interval) == nil {
-		w.step(ctx, time.Now().UnixMilli())
+// Measurement returns the periodic search.
+func (w *Watcher) Measurement() *schedule.Measurement {
+	return &schedule.Measurement{
+		Stage: schedule.Reuse, Every: schedule.Fixed(interval), IsDelayed: true,
+		Take: func(ctx context.Context) { w.step(ctx, time.Now().UnixMilli()) },
 	}
 }
 

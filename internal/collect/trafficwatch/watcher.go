@@ -15,9 +15,9 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
-	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/kafka"
@@ -61,23 +61,24 @@ type Watcher struct {
 // New returns a Watcher that has not started.
 func New(c Config) *Watcher { return &Watcher{Config: c, leaders: make(map[kafka.NodeID]*leader)} }
 
-// Run reads until ctx is done.
-func (w *Watcher) Run(ctx context.Context) {
-	hasCopied := false
-	for delay := time.Second; pause.For(ctx, delay) == nil; {
-		v, began := w.View(), time.Now()
-		if v.Freshness(began).Metadata() != pipeline.Current { // the leaders and the ISRs may have changed
-			delay = time.Second
-			continue
+// Measurement returns the rounds of reading.
+func (w *Watcher) Measurement() *schedule.Measurement {
+	const retryInterval = time.Second
+	interval, hasCopied := retryInterval, false
+	take := func(ctx context.Context) {
+		v := w.View()
+		if v.Freshness(time.Now()).Metadata() != pipeline.Current { // the leaders and the ISRs may have changed
+			interval = retryInterval
+			return
 		}
 		if !hasCopied && v.Scope == pipeline.Local {
 			w.copyBaselines(ctx, v)
-			v, began, hasCopied = w.View(), time.Now(), true
+			v, hasCopied = w.View(), true
 		}
 		w.round(ctx, v)
-		interval := intervalFor(v)
-		delay = max(interval-time.Since(began), interval/4)
+		interval = intervalFor(v)
 	}
+	return &schedule.Measurement{Stage: schedule.Reuse, Every: func() time.Duration { return interval }, IsDelayed: true, Take: take}
 }
 
 func intervalFor(v *pipeline.View) time.Duration {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
+	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/platform/rowvalue"
@@ -136,7 +137,7 @@ func (w *world) requestsTo(id kafka.NodeID) (n int) {
 
 func (w *world) start(id kafka.NodeID) (*Watcher, *webtest.Cluster) {
 	watcher, c := w.add(id)
-	go watcher.Run(w.tb.Context())
+	go new(schedule.Scheduler).Run(w.tb.Context(), watcher.Measurement())
 	return watcher, c
 }
 
@@ -158,10 +159,11 @@ func TestSidecarsShareOneReadingPerBroker(t *testing.T) {
 			w.start(id + 1)
 			pass(1700 * time.Millisecond)
 		}
+		w.change(func() { clear(w.requests) }) // a broker is queried directly until its sidecar has started
 		pass(10 * time.Minute)
 		for id, watcher := range w.watchers {
 			assert.InDelta(t, brokers, watcher.Registry.Of(firstTopic).Rate, 0.5, "sidecar %d", id)
-			assert.LessOrEqual(t, w.requestsTo(id), int(time.Since(w.began)/(minInterval/3))+1, "broker %d", id)
+			assert.LessOrEqual(t, w.requestsTo(id), int(10*time.Minute/(minInterval/3))+1, "broker %d", id)
 		}
 		w.change(func() { w.stoppedAt = time.Now() })
 		pass(3*time.Minute + 2*minInterval)
@@ -312,7 +314,7 @@ func TestHungVolumeHoldsOneGoroutine(t *testing.T) {
 		defer close(volume.released)
 		watcher, _ := w.add(1)
 		watcher.NewReader = func(kafka.NodeID) logends.Reader { return volume }
-		go watcher.Run(t.Context())
+		go new(schedule.Scheduler).Run(t.Context(), watcher.Measurement())
 		w.start(2)
 		pass(10 * time.Minute)
 		assert.EqualValues(t, 1, volume.reads.Load())

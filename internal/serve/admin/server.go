@@ -253,7 +253,7 @@ func (s *Server) watch(ctx context.Context) {
 		s.topics.forget(s.o.Now())
 		s.listed.forget(s.o.Now())
 		s.described.forget(s.o.Now())
-		if pause.For(ctx, max(s.o.MaxStaleness/8, 10*time.Millisecond)) != nil {
+		if pause.About(ctx, max(s.o.MaxStaleness/5, 10*time.Millisecond)) != nil {
 			return
 		}
 	}

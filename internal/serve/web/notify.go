@@ -44,46 +44,19 @@ func (s *Server) ReportsCluster(ctx context.Context) bool {
 	return !outranked
 }
 
-// alertClaims serves /v1/alert-claims, through which sidecars agree on who reports a problem of several groups.
-func (s *Server) alertClaims(w http.ResponseWriter, _ *http.Request) error {
-	claims := []byte("[]")
-	if s.o.AlertClaims != nil {
-		claims = s.o.AlertClaims()
-	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	_, _ = w.Write(claims) // a write error means that the peer is gone
-	return nil
-}
-
 // PeerAlertClaims returns the Options.AlertClaims of the peers that respond. It may block for Peers.Timeout.
 func (s *Server) PeerAlertClaims(ctx context.Context) (all [][]byte) {
-	v, request := s.o.View(), peerRequest{path: "/v1/alert-claims", omitsMetadata: true}
+	v, request := s.o.View(), snapshotRequest(claimsSection, "")
 	for _, leader := range summarize(v, s.o.Now()).Leaders { // only the owners of groups have claims
 		request.only = append(request.only, leader.Broker)
 	}
 	s.peers.send(ctx, v, request).each(func(a answer) (more bool, _ error) {
-		if a.err == nil {
-			all = append(all, a.body)
+		if claims, err := a.section(claimsSection); err == nil && claims != nil {
+			all = append(all, claims)
 		}
 		return true, nil
 	})
 	return all
-}
-
-// alertRecords is the response of /v1/alert-records.
-type alertRecords[T any] struct {
-	Records T `json:"records,omitempty"`
-}
-
-// alertRecords serves /v1/alert-records, from which the next sender of an alert learns what has been sent.
-func (s *Server) alertRecords(w http.ResponseWriter, _ *http.Request) error {
-	var out alertRecords[any]
-	if s.o.AlertRecords != nil {
-		out.Records = s.o.AlertRecords()
-	}
-	writeJSON(w, http.StatusOK, out)
-	return nil
 }
 
 // PeerAlertRecords returns the encoded Options.AlertRecords of the peers that respond, by broker. It queries the sidecars whose
@@ -91,7 +64,8 @@ func (s *Server) alertRecords(w http.ResponseWriter, _ *http.Request) error {
 // block for Peers.Timeout.
 func (s *Server) PeerAlertRecords(ctx context.Context) map[kafka.NodeID][]byte {
 	v, all := s.o.View(), make(map[kafka.NodeID][]byte)
-	request := peerRequest{path: "/v1/alert-records", omitsMetadata: true, only: slices.Collect(maps.Keys(sharedPartitions(v)))}
+	request := snapshotRequest(recordsSection, "")
+	request.only = slices.Collect(maps.Keys(sharedPartitions(v)))
 	if candidates := likelyReporters(v.Image); slices.Contains(candidates, v.NodeID) {
 		request.only = slices.Compact(slices.Sorted(slices.Values(slices.Concat(request.only, candidates))))
 	}
@@ -99,8 +73,8 @@ func (s *Server) PeerAlertRecords(ctx context.Context) map[kafka.NodeID][]byte {
 		return nil
 	}
 	s.peers.send(ctx, v, request).each(func(a answer) (more bool, _ error) {
-		if got := new(alertRecords[json.RawMessage]); a.err == nil && json.Unmarshal(a.body, got) == nil && got.Records != nil {
-			all[a.peer.broker] = got.Records
+		if records, err := a.section(recordsSection); err == nil && records != nil {
+			all[a.peer.broker] = records
 		}
 		return true, nil
 	})

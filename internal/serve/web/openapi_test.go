@@ -250,7 +250,7 @@ var recordedRequests = map[int][]string{
 		`/v1/broker-log {"group":"payments","topics":["orders"],"offsetsPartition":0,"hosts":["10.0.0.1"]}`,
 		"/v1/diagnosis", "/v1/diagnosis?broker=2", "/v1/diagnosis?topic=orders", "/v1/incidents?subjects=all",
 		"/v1/diagnosis?broker=2&detail=true", "/v1/diagnosis?topic=orders&detail=true",
-		"/v1/alert-claims", "/v1/alert-records", "/v1/readings", "/v1/incidents", "/v1/incidents?group=payments&severity=critical&since=2026-01-01T00:00:00Z",
+		"/v1/snapshot?readings&claims&records", "/v1/incidents", "/v1/incidents?group=payments&severity=critical&since=2026-01-01T00:00:00Z",
 		"/v1/lag?group=payments", "/v1/report", "/v1/report?group=payments&since=2026-01-01T00:00:00Z", "/v1/summaries?keywords=true",
 		"/v1/coverage", "/v1/coverage?group=payments",
 		"/v1/changes?limit=1000", "/v1/changes?topic=returns&limit=1",
@@ -277,10 +277,10 @@ var recordedRequests = map[int][]string{
 
 func TestOpenAPIResponses(t *testing.T) {
 	c, s := publishedContract(t), recordedServer(t)
-	// TestOpenAPIEvents, TestOpenAPIEnds, TestBackfillSurvivesRollingRestart, TestTrafficRoute and TestScenarios cover these routes.
+	// TestOpenAPIEvents, TestOpenAPIEnds, TestBackfillSurvivesRollingRestart and TestScenarios cover these routes.
 	succeeded := map[string]bool{
 		"/paths/~1v1~1events/get": true, "/paths/~1v1~1ends/post": true, "/paths/~1readyz/get": true,
-		"/paths/~1v1~1backfill/post": true, "/paths/~1v1~1traffic/post": true,
+		"/paths/~1v1~1backfill/post": true,
 	}
 	for status, requests := range recordedRequests {
 		for _, text := range requests {

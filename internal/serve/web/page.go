@@ -24,7 +24,7 @@ type page struct {
 	hasAfter bool
 	limit    int
 	bytes    int
-	only     *string // if not nil, a list of groups has no other group than this
+	only     *string // if not nil, restricts a list of groups to this one
 }
 
 // parsePage parses the "limit", "after" and "bytes" query parameters. Values above the maximum are clamped, so that a

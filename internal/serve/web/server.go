@@ -115,8 +115,8 @@ type Options struct {
 	OnGroupQuery func(id string)
 	// AlertClaims returns a JSON array that tells peers which alerts this sidecar may send. It may be nil.
 	AlertClaims func() []byte
-	// AlertRecords returns a value that tells peers in JSON what has been sent about groups. It may be nil.
-	AlertRecords func() any
+	// AlertRecords returns JSON that tells peers what has been sent. Both the function and its result may be nil.
+	AlertRecords func() []byte
 	// Notification returns the state of the notification for a group's critical finding of some kind. It may be nil.
 	Notification func(group, kind string) *api.Notification
 	// Tallies is pipeline.Pipeline.Tallies. If it is nil, timelines omit the rebalances that are retained only as
@@ -156,6 +156,10 @@ type Server struct {
 	routes *http.ServeMux
 	// outrankedAt is when a peer last fetched this sidecar's readings, which only a sidecar with metadata does.
 	outrankedAt atomic.Pointer[time.Time]
+
+	simulations   carry[simulation]
+	topicListings carry[topicListing]
+	sortedTopics  carry[sortedTopics]
 }
 
 // maxRequests limits concurrent /v1 requests, because each may hold a response of maxPageBytes. Requests from peers
@@ -246,14 +250,10 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/openapi.json", openAPI)
 	all["/v1/events"] = s.protect(s.withIdentity(s.events)) // long-lived, so exempt from the limiter
 	all["/v1/whatif"] = poster(inV1(s.whatif))
-	v1("/v1/alert-claims", s.alertClaims)
-	v1("/v1/alert-records", s.alertRecords)
-	v1("/v1/readings", s.readings)
+	all[snapshotPath] = s.snapshotRoute(limits)
 	all["/v1/backfill"] = poster(s.protect(limits.limit(s.withIdentity(s.backfill))))
-	// These routes have their own limiters, because all peers poll them constantly and their requests block while the broker
-	// hangs.
+	// This route has its own limiter, because all peers poll it constantly and its requests block while the broker hangs.
 	all["/v1/ends"] = poster(s.protect(newLimiter().limit(s.withIdentity(s.ends))))
-	all["/v1/traffic"] = poster(s.protect(newLimiter().limit(s.withIdentity(s.traffic))))
 	// This one too, because the requests that cause it may occupy all slots for peers.
 	all["/v1/broker-log"] = poster(s.protect(newLimiter().limit(s.withIdentity(s.brokerLog))))
 	return all

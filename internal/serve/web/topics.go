@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"sort"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/convert"
@@ -33,7 +34,7 @@ func (s *Server) topics(w http.ResponseWriter, r *http.Request) error {
 	if err := s.requireMetadata(v); err != nil {
 		return err
 	}
-	topics, more := pageOfTopics(v.Image.Topics(), p, matches) // first, so that peers are queried for these topics only
+	topics, more := s.nextTopics(v.Image.Topics(), p, matches) // first, so that peers are queried for these topics only
 	users, traffic := s.usersOf(r, v, topics), s.trafficOf(r, v, topics, wantsMeasures(r))
 	out := api.TopicList[json.RawMessage]{Topics: []json.RawMessage{}, Completeness: users.Completeness}
 	describe, bytes := convert.NewTopics(v), 0
@@ -79,6 +80,40 @@ func withUsers(describe *convert.Topics, t image.Topic, users *api.SubscriptionL
 		out.Size = convert.TopicSize(users.Sizes, t)
 	}
 	return out
+}
+
+// sortedTopics holds the topics of an image, sorted by name.
+type sortedTopics struct {
+	of   *image.TopicsImage
+	list []image.Topic
+}
+
+// nextTopics is like pageOfTopics. If two later pages see the same image, it sorts the topics for the rest of the list, because a scan
+// per page is quadratic. It does not sort earlier, because that costs more than one scan.
+func (s *Server) nextTopics(all *image.TopicsImage, p page, matches func(string) bool) (topics []image.Topic, more bool) {
+	if !p.hasAfter {
+		return pageOfTopics(all, p, matches)
+	}
+	sorted := s.sortedTopics.take()
+	if sorted.of != all {
+		s.sortedTopics.keep(sortedTopics{of: all})
+		return pageOfTopics(all, p, matches)
+	}
+	if sorted.list == nil {
+		sorted.list = all.Sorted()
+	}
+	s.sortedTopics.keep(sorted)
+	first := sort.Search(len(sorted.list), func(i int) bool { return sorted.list[i].Name() > p.after })
+	for _, t := range sorted.list[first:] {
+		if !matches(t.Name()) {
+			continue
+		}
+		if len(topics) == p.limit {
+			return topics, true
+		}
+		topics = append(topics, t)
+	}
+	return topics, false
 }
 
 // pageOfTopics returns one page of topics, sorted by name, and reports whether more follow. The image is not ordered by
@@ -156,18 +191,16 @@ type topicListing struct {
 	index convert.TopicIndex
 }
 
-var topicListings carry[topicListing]
-
 // ownUsers returns this sidecar's groups that use the topics from first to last inclusive.
 func (s *Server) ownUsers(v *pipeline.View, first, last string) *api.SubscriptionList {
 	users := s.topicUsers(v)
 	var index convert.TopicIndex
 	if isPage := first != last; isPage {
-		previous := topicListings.take()
-		if index = previous.index; index == nil || first <= previous.last { // a new list must see the latest commits
+		previous := s.topicListings.take()
+		if index = previous.index; index == nil || first <= previous.last { // the list has started again
 			index = users.Index()
 		}
-		topicListings.keep(topicListing{last, index})
+		s.topicListings.keep(topicListing{last, index})
 	}
 	out := &api.SubscriptionList{Completeness: convert.Completeness(v, s.o.Now())}
 	out.Topics, out.OffsetsOnly = users.InRange(first, last, index)

@@ -53,8 +53,6 @@ type planInputs struct {
 	brokerConfigs *brokerconfig.Told
 }
 
-var simulations carry[simulation]
-
 // whatif handles /v1/whatif, which takes a list of changes and returns the groups that they affect. The request is also
 // sent to the peers, each of which responds for the groups that it serves.
 func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
@@ -79,7 +77,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	m := v.Image
-	simulated, inputs := simulations.take(), planInputs{string(body), m.Features(), m.Cluster(), m.Topics(), m.Configs(), v.BrokerConfigs}
+	simulated, inputs := s.simulations.take(), planInputs{string(body), m.Features(), m.Cluster(), m.Topics(), m.Configs(), v.BrokerConfigs}
 	isCarried := p.hasAfter && simulated.inputs == inputs
 	if !isCarried {
 		simulated = simulation{inputs: inputs}
@@ -156,7 +154,7 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		out.Safety, out.Copying = safety.Decide(&facts), facts.Copying
 	}
 	if out.Next != "" || isLocal(r) { // a peer's last page need not be the client's
-		simulations.keep(simulated)
+		s.simulations.keep(simulated)
 	}
 	writeJSON(w, http.StatusOK, out)
 	return nil

@@ -60,6 +60,7 @@ func TestLaterPagesReuseThePlanUntilItsInputsChange(t *testing.T) {
 		secondPage := func(plan string) api.Whatif[api.Prediction] {
 			return decode[api.Whatif[api.Prediction]](t, s.sidecars[1].post("/v1/whatif?limit=1&after="+newToken("a"), plan))
 		}
+		simulations := &s.sidecars[1].server.simulations
 		keptPlan := func() *whatif.Plan { return simulations.kept.Load().plan }
 
 		want := secondPage(grow)

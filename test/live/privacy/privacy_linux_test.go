@@ -72,7 +72,7 @@ func (f *fleet) checkCommands(t *testing.T) {
 	}
 }
 
-var dataPaths = []string{"/v1/groups", "/v1/groups?local=true", "/v1/summaries", "/v1/status", "/v1/rebalances", "/v1/alert-claims"}
+var dataPaths = []string{"/v1/groups", "/v1/groups?local=true", "/v1/summaries", "/v1/status", "/v1/rebalances", "/v1/snapshot?claims"}
 
 func (f *fleet) checkHTTPProxy(t *testing.T) {
 	for _, trusted := range []user{root, service} { // kubectl port-forward connects as root

@@ -121,7 +121,7 @@ function Asked({ metadata: m, groups, store, lag, notCurrent, noReceiver }: api.
         {noReceiver && (
           <>
             <dt>alerts</dt>
-            <dd>no receiver is configured, so nobody is paged</dd>
+            <dd>no receiver is configured, so no notifications are sent</dd>
           </>
         )}
         <dt>web UI</dt>

@@ -21,6 +21,9 @@ const (
 	confirmAfter = 15 * time.Second
 	// jitter is how much an update may be early. A wait that began with one update must not miss the update at its end by milliseconds.
 	jitter = time.Second / 2
+	// maxGap is how long an alert may be missing without restarting its Pending time. The regular updates could miss such a gap, so an
+	// additional one that happens to see it must not delay the alert. The sender changes that briefly while its broker flaps.
+	maxGap = 5*time.Second + jitter
 	// resolveAfter is how long a problem must be absent before its alert resolves. It bridges the gaps that a rebalance
 	// or a restart leaves in a diagnosis.
 	resolveAfter = 30 * time.Second
@@ -97,7 +100,7 @@ func (c *candidate) see(a *Alert, now, previous time.Time) {
 	switch {
 	case a.Pending == 0:
 		c.pendingSince = time.Time{}
-	case c.pendingSince.IsZero() || c.lastSeen.Before(previous):
+	case c.pendingSince.IsZero() || c.lastSeen.Before(previous) && now.Sub(c.lastSeen) > maxGap:
 		c.pendingSince = now
 	}
 	c.lastSeen = now

@@ -619,3 +619,17 @@ func TestWaitEndsWithItsUpdateDespiteJitter(t *testing.T) {
 		require.False(t, w.n.HasDueAlert(time.Now()))
 	})
 }
+
+func TestAdditionalUpdateDoesNotRestartPending(t *testing.T) {
+	simulate(t, func(w *world) {
+		flapping := []Alert{{Class: Cluster, Kind: "brokerDown", Severity: "critical", Since: time.Now(), Pending: 15 * time.Second}}
+		w.active = flapping
+		w.run(10 * time.Second)
+		<-time.After(time.Second)
+		w.n.Update(nil, func(*Alert) Status { return w.status })
+		<-time.After(time.Second)
+		w.n.Update(flapping, func(*Alert) Status { return w.status })
+		w.run(10 * time.Second)
+		require.Len(t, w.received(), 1)
+	})
+}

@@ -28,7 +28,7 @@ var _ = declare("quorum voter polling", afterAnswer, func(s *Sidecar, _ context.
 	if s.clients.quorum == nil {
 		return nil
 	}
-	return measureVoters(s.pipeline, s.node, func(ctx context.Context, via kafka.NodeID) ([]metadatalog.Replication, error) {
+	return measureVoters(s.pipeline, s.node, s.contacts.IsStalled, func(ctx context.Context, via kafka.NodeID) ([]metadatalog.Replication, error) {
 		voters, err := metadatalog.DescribeReplication(ctx, backpressure.Broker(s.clients.quorum, via))
 		if err != nil {
 			s.log.Debug("cannot query the quorum's voters", "broker", via, "error", err)
@@ -40,7 +40,8 @@ var _ = declare("quorum voter polling", afterAnswer, func(s *Sidecar, _ context.
 // measureVoters keeps the replication state of the quorum's voters up to date. It queries them through a running broker, starting with
 // via, and chooses another one after a failure. The backoff applies to all brokers, because they forward the query to the same controller.
 func measureVoters(
-	p *pipeline.Pipeline, via kafka.NodeID, query func(context.Context, kafka.NodeID) ([]metadatalog.Replication, error),
+	p *pipeline.Pipeline, via kafka.NodeID, isStalled func() bool,
+	query func(context.Context, kafka.NodeID) ([]metadatalog.Replication, error),
 ) *schedule.Measurement {
 	// A source that is searching for the leader may use the whole request budget, so a query is sent only if the source
 	// also worked at the previous check.
@@ -48,6 +49,10 @@ func measureVoters(
 	take := func(ctx context.Context) {
 		began, v := time.Now(), p.View()
 		works := v.MetadataKnown() && v.Metadata.Problem == nil && v.Metadata.SilentSince.IsZero()
+		if failures > 0 && isStalled() { // another query that hangs would delay the listener checks' own, and with it the page
+			interval = votersInterval
+			return
+		}
 		var voters []metadatalog.Replication
 		var err error
 		if via = runningBroker(v, via); works && worked && via != kafka.NoNode {

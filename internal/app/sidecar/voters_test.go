@@ -24,8 +24,8 @@ func TestWatchVoters(t *testing.T) {
 		c.Metadata(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":true}`,
 			`RegisterBrokerRecord {"brokerId":2,"brokerEpoch":1,"fenced":false}`)
 		var queries atomic.Int32
-		var hangs, denies atomic.Bool
-		go new(schedule.Scheduler).Run(t.Context(), measureVoters(c.Pipeline, 1,
+		var hangs, denies, stalls atomic.Bool
+		go new(schedule.Scheduler).Run(t.Context(), measureVoters(c.Pipeline, 1, stalls.Load,
 			func(ctx context.Context, via kafka.NodeID) ([]metadatalog.Replication, error) {
 				queries.Add(1)
 				assert.EqualValues(t, 2, via, "the local broker is fenced")
@@ -51,6 +51,9 @@ func TestWatchVoters(t *testing.T) {
 		expect(2*votersInterval, 1, true, "the source has worked for one interval")
 		hangs.Store(true)
 		expect(votersInterval+votersTimeout, 1, false, "an old response is not kept")
+		stalls.Store(true)
+		expect(time.Minute, 0, false, "the listener checks are asking the controllers")
+		stalls.Store(false)
 		hangs.Store(false)
 		denies.Store(true)
 		expect(votersBackoff.Denied, 1, false, "a denied query is rarely repeated")

@@ -143,7 +143,7 @@ func (w *Watcher) take(n *node, l *listener, p plan, r *result) {
 	n.takeOffset(r.offset, now.UnixMilli())
 	w.quorum.isAsking = w.quorum.isAsking && !p.asksQuorum
 	if p.asksQuorum && n.contact.StillSince != 0 {
-		n.contact.Quorum = w.quorum.takeResponse(r.quorumErr, now)
+		n.contact.Quorum = w.quorum.takeResponse(r.quorumErr, n.contact.Quorum, now)
 	}
 	if !n.isController {
 		w.quorum.takeProgress(n, r.probe.State != "", now)

@@ -1,9 +1,13 @@
 package contact
 
 import (
+	"io"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/kafka"
@@ -21,4 +25,11 @@ func TestSilenceOutlastsTheBrokerThatShowedIt(t *testing.T) {
 
 	w.take(other, nil, plan{}, &result{state: readings.Responds, offset: 8})
 	assert.Empty(t, other.contact.Quorum)
+}
+
+func TestLostConnectionKeepsTheSilenceOfTheControllers(t *testing.T) {
+	var q quorum
+	state := q.takeResponse(kerr.RequestTimedOut, "", time.Now())
+	require.Equal(t, readings.Hangs, q.takeResponse(io.EOF, state, time.Now()))
+	require.Equal(t, readings.Responds, q.takeResponse(nil, state, time.Now()))
 }

@@ -87,8 +87,8 @@ func (q *quorum) asking(now time.Time) {
 }
 
 // takeResponse returns what the result of a request to the controllers says about them. The active controller authorizes a
-// forwarded request, so a denial is a response.
-func (q *quorum) takeResponse(err error, now time.Time) readings.State {
+// forwarded request, so a denial is a response. A lost connection says nothing, and leaves the previous state.
+func (q *quorum) takeResponse(err error, previous readings.State, now time.Time) readings.State {
 	wait, state := askAfterResponse, readings.Responds
 	switch {
 	case err == nil:
@@ -100,7 +100,7 @@ func (q *quorum) takeResponse(err error, now time.Time) readings.State {
 		wait, state = askAfterDenial, ""
 	default:
 		q.isConfirmed = true
-		return ""
+		return previous
 	}
 	q.trustedUntil, q.nextQuestion = now.Add(wait), now.Add(wait)
 	q.isStalled, q.isConfirmed = false, true

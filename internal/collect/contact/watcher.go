@@ -71,6 +71,7 @@ type Watcher struct {
 	quorum       quorum
 	newestChange kafka.Offset // the place of the last history entry that noteChanges has seen
 	isSettled    atomic.Bool
+	isStalled    atomic.Bool
 }
 
 // role is a broker or a controller. A combined node has both roles.
@@ -85,6 +86,10 @@ func New(c Config) *Watcher { return &Watcher{Config: c} }
 // IsSettled reports whether the first rounds have shown that the quorum works, or for how long it has not. It is safe to call
 // while the Watcher runs.
 func (w *Watcher) IsSettled() bool { return w.isSettled.Load() }
+
+// IsStalled reports whether the brokers' metadata offsets have stopped, so that the Watcher is asking the controllers. It is safe to
+// call while the Watcher runs.
+func (w *Watcher) IsStalled() bool { return w.isStalled.Load() }
 
 // Measurement returns the rounds of checks, starting without any knowledge of the nodes.
 func (w *Watcher) Measurement() *schedule.Measurement {
@@ -237,6 +242,7 @@ func (w *Watcher) publish() {
 		})
 	}
 	w.isSettled.Store(w.quorum.isSettled(time.Now()))
+	w.isStalled.Store(w.quorum.isStalled)
 }
 
 // withdraw removes the readings that are true only while they are renewed.
@@ -249,4 +255,5 @@ func (w *Watcher) withdraw() {
 		})
 	}
 	w.isSettled.Store(true)
+	w.isStalled.Store(false)
 }

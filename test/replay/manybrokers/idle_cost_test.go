@@ -23,9 +23,9 @@ const steadyGroups = 1000
 // These limit the cost of one minute. Each is about a third above the count that the test prints, so raise one only for a feature
 // that is worth it. Wakeups and allocations include the mock brokers and the producer.
 const (
-	maxRequests    = 1
-	maxWakeups     = 1
-	maxAllocations = 1
+	maxRequests    = 900
+	maxWakeups     = 41_000
+	maxAllocations = 520_000
 )
 
 // TestCostOfSteadyGroups counts what an instance with notifications spends on groups that keep up. Unlike timings, counts are stable

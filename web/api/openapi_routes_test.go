@@ -357,7 +357,13 @@ func routes(s *schemas) []route {
 		{
 			pattern: "GET /v1/snapshot", id: "getSnapshot", tag: "Peers", summary: "Get the state that a peer shares",
 			description: "Sidecars use this route to share what they have read about their brokers, the traffic of the topics, and the " +
-				"alerts that they may send or have sent. Its parameters and its response, a CBOR document, are in an internal format.",
+				"alerts that they may send or have sent. The response is a CBOR document in an internal format, with the requested sections.",
+			parameters: parameters{
+				stringParameter("readings", "Include the readings. With the value `relayed`, also include those of the peers."),
+				stringParameter("claims", "Include the alerts that the instance may send."),
+				stringParameter("records", "Include the alerts that it knows to have been sent."),
+				stringParameter("traffic", "Include high watermarks or topic baselines. The value is in an internal format."),
+			},
 			content: textContent("application/cbor"),
 			failures: map[int]string{
 				400: "`badRequest`: a parameter is malformed, or the instance does not watch the traffic.",

@@ -35,7 +35,9 @@ type evaluation struct {
 
 func (s *Sidecar) measureAlerts(rules *alerts.Rules, n *notify.Notifier) *schedule.Measurement {
 	e := &evaluation{Sidecar: s, rules: rules, notifier: n, next: time.Now().Add(minDiagnosisInterval)}
-	return &schedule.Measurement{Stage: schedule.Evaluate, Every: schedule.Fixed(evaluationCheck), Take: e.runIfDue, Stop: n.Flush}
+	return &schedule.Measurement{
+		Stage: schedule.Evaluate, Every: schedule.Fixed(evaluationCheck), Pace: schedule.FromStart, Take: e.runIfDue, Stop: n.Flush,
+	}
 }
 
 func (e *evaluation) runIfDue(ctx context.Context) {

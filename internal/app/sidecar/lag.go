@@ -81,6 +81,7 @@ var _ = declare("the lag loop", afterAnswer, func(s *Sidecar, _ context.Context)
 	leaders := 0
 	return &schedule.Measurement{
 		Every: func() time.Duration { return s.lagInterval(leaders) },
+		Pace:  schedule.FromStart,
 		Take:  func(ctx context.Context) { leaders = s.lag.Round(ctx) },
 		Stop:  s.lag.Save,
 	}

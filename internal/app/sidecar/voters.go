@@ -67,8 +67,8 @@ func measureVoters(
 		} else {
 			via, interval = kafka.NoNode, votersBackoff.After(failures, err)
 		}
-		if took := time.Since(began); took > promptVoters {
-			interval += took + time.Second/2 // the request may have been sent late, and the interval is rounded
+		if time.Since(began) > promptVoters {
+			interval += time.Second / 2 // the request may have been sent late, so the interval must not be rounded down
 		}
 	}
 	return &schedule.Measurement{

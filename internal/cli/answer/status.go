@@ -208,7 +208,7 @@ func (a *Status) background(t *display.Text) {
 		rows = append(rows, []string{a.instancesLabel(), a.answering(t)})
 	}
 	if a.NoReceiver {
-		rows = append(rows, []string{"alerts", t.Yellow("no receiver, so no notifications are sent") + "; see kraftside help notifications"})
+		rows = append(rows, []string{"alerts", t.Yellow("no receiver, so none are sent") + "; see kraftside help notifications"})
 	}
 	detailed := t.Wide || a.isImpaired()
 	if detailed || a.Committed != nil { // the reader needs to know where files end

@@ -40,11 +40,11 @@ func TestStatusIsCalmOnlyIfComplete(t *testing.T) {
 	require.Regexp(t, `^INCOMPLETE `, statusText(s, display.TextFormat))
 }
 
-func TestStatusSaysThatNobodyIsPaged(t *testing.T) {
+func TestStatusSaysThatNoAlertsAreSent(t *testing.T) {
 	s := healthyStatus()
 	require.NotContains(t, statusText(s, display.TextFormat), "paged")
 	s.NoReceiver = true
-	require.Regexp(t, `(?s)^NO PROBLEM SEEN .*\nalerts +no receiver, so no notifications are sent; see kraftside help notifications\n`, statusText(s, display.TextFormat))
+	require.Regexp(t, `(?s)^NO PROBLEM SEEN .*\nalerts +no receiver, so none are sent; see kraftside help notifications\n`, statusText(s, display.TextFormat))
 }
 
 func TestStatusLeadsWithWhatIsBroken(t *testing.T) {

@@ -97,9 +97,9 @@ func (w *Watcher) Measurement() *schedule.Measurement {
 	w.quorum = quorum{sentinel: kafka.NoNode}
 	var interval time.Duration
 	return &schedule.Measurement{
-		Every:       func() time.Duration { return interval },
-		NeverPauses: true,
-		Take:        func(ctx context.Context) { interval = w.checkNodes(ctx) },
+		Every: func() time.Duration { return interval },
+		Pace:  schedule.Strict,
+		Take:  func(ctx context.Context) { interval = w.checkNodes(ctx) },
 		Stop: func() {
 			defer w.withdraw()
 			w.checks.Finish()

@@ -30,16 +30,27 @@ const (
 	Evaluate
 )
 
+// Pace says from when the interval of a Measurement counts.
+type Pace uint8
+
+// These are the values of Pace.
+const (
+	// FromEnd counts from the end of the last run, so that a slow broker gets fewer requests.
+	FromEnd Pace = iota
+	// FromStart counts from its start, but leaves a pause of at least a quarter of the interval.
+	FromStart
+	// Strict counts from its start, for runs that may wait for most of their interval.
+	Strict
+)
+
 // Measurement is periodic work. Its functions are called from one goroutine.
 type Measurement struct {
 	Stage Stage
-	// Every returns the time from the start of the last run to the start of the next. From a second on, it is rounded to a tick.
+	// Every returns the interval until the next run. From a second on, it is rounded to a tick.
 	Every func() time.Duration
+	Pace  Pace
 	// IsDelayed postpones the first run by one interval.
 	IsDelayed bool
-	// NeverPauses is for runs that may wait for most of their interval. Other runs are followed by a pause of at least a quarter of
-	// the interval, so that a slow one cannot occupy a core or a broker.
-	NeverPauses bool
 	// Take is one run.
 	Take func(context.Context)
 	// Stop is called after the last run, and after a panic. It may be nil.
@@ -90,7 +101,10 @@ func (s *Scheduler) Run(ctx context.Context, m *Measurement) {
 func (s *Scheduler) next(m *Measurement, began time.Time) time.Time {
 	interval := m.Every()
 	due, earliest := began.Add(interval), time.Now()
-	if !m.NeverPauses {
+	switch m.Pace {
+	case FromEnd:
+		due = earliest.Add(interval)
+	case FromStart:
 		earliest = earliest.Add(interval / 4)
 	}
 	if interval < tick {

@@ -73,7 +73,7 @@ func TestEvaluationWaitsBrieflyForMeasurements(t *testing.T) {
 	for length, delay := range map[time.Duration]string{100 * time.Millisecond: ".1s", 3 * time.Second: ".25s"} {
 		simulate(t, func(d *diary) {
 			d.start("evaluate", Measurement{Stage: Evaluate, Every: Fixed(5 * time.Second), IsDelayed: true}, 0)
-			d.start("measure", Measurement{Every: Fixed(5 * time.Second), IsDelayed: true}, length)
+			d.start("measure", Measurement{Every: Fixed(5 * time.Second), IsDelayed: true, Pace: FromStart}, length)
 			d.expect(11*time.Second, "measure 5s", "evaluate 5"+delay, "measure 10s", "evaluate 10"+delay)
 		})
 	}
@@ -88,10 +88,10 @@ func TestHungMeasurementDelaysOnlyItsOwnTick(t *testing.T) {
 }
 
 func TestSlowRunIsFollowedByAPause(t *testing.T) {
-	for neverPauses, next := range map[bool]string{false: "a 6s", true: "a 5s"} {
+	for pace, next := range map[Pace]string{FromEnd: "a 9s", FromStart: "a 6s", Strict: "a 5s"} {
 		simulate(t, func(d *diary) {
-			d.start("a", Measurement{Every: Fixed(5 * time.Second), NeverPauses: neverPauses}, 4500*time.Millisecond)
-			d.expect(7*time.Second, "a 0s", next)
+			d.start("a", Measurement{Every: Fixed(5 * time.Second), Pace: pace}, 4400*time.Millisecond)
+			d.expect(9*time.Second, "a 0s", next)
 		})
 	}
 }
@@ -129,7 +129,7 @@ func TestPollBacksOffPerBroker(t *testing.T) {
 		pollFor := func(period time.Duration) {
 			ctx, cancel := context.WithTimeout(d.t.Context(), period-time.Millisecond)
 			defer cancel()
-			d.Run(ctx, &Measurement{Every: Fixed(time.Second), Take: poll.Take, Stop: poll.Stop})
+			d.Run(ctx, &Measurement{Every: Fixed(time.Second), Pace: FromStart, Take: poll.Take, Stop: poll.Stop})
 		}
 		pollFor(time.Minute)
 		// The failing broker is polled after 0, 4, 12, 28 and 44 s. The hanging one times out after 20 and 44 s.

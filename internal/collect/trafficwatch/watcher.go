@@ -78,7 +78,9 @@ func (w *Watcher) Measurement() *schedule.Measurement {
 		w.round(ctx, v)
 		interval = intervalFor(v)
 	}
-	return &schedule.Measurement{Stage: schedule.Reuse, Every: func() time.Duration { return interval }, IsDelayed: true, Take: take}
+	return &schedule.Measurement{
+		Stage: schedule.Reuse, Every: func() time.Duration { return interval }, Pace: schedule.FromStart, IsDelayed: true, Take: take,
+	}
 }
 
 func intervalFor(v *pipeline.View) time.Duration {

@@ -197,6 +197,9 @@ func TestBackgroundRequestsGoToFewPeers(t *testing.T) {
 		s := c.sidecars[6]
 		require.False(t, s.server.ReportsCluster(t.Context()))
 		require.Equal(t, []kafka.NodeID{5}, c.takeQueried())
+		for _, peer := range c.sidecars {
+			peer.server.o.AlertClaims = func() []byte { return []byte("[]") }
+		}
 		require.Len(t, s.server.PeerAlertClaims(t.Context()), 2)
 		require.Equal(t, []kafka.NodeID{2, 4}, c.takeQueried())
 		_, _ = s.server.BackfillFromPeers(t.Context(), s.Pipeline) // the peers do not share their history

@@ -174,7 +174,7 @@ user has set below it.
 {{- end -}}
 
 {{/*
-The environment variables that take the place of limits in a BestEffort pod, as a YAML list. A request or a limit would
+The environment variable that takes the place of the limits in a BestEffort pod, as a YAML list. A request or a limit would
 make the pod Burstable, which outranks BestEffort controllers for CPU time. Takes the memory limit.
 */}}
 {{- define "kraftside.bestEffortEnv" -}}

@@ -30,8 +30,6 @@ spec:
     env:
     - name: SIDECAR_MEMORY_LIMIT
       value: 1024MiB
-    - name: GOMAXPROCS
-      value: "2"
     - name: GOMEMLIMIT
       value: 853MiB
     - name: KRAFTSIDE_HTTP_LISTEN

@@ -26,8 +26,6 @@ spec:
     env:
     - name: SIDECAR_MEMORY_LIMIT
       value: 384MiB
-    - name: GOMAXPROCS
-      value: "2"
     - name: GOMEMLIMIT
       value: 320MiB
     - name: KRAFTSIDE_HTTP_LISTEN

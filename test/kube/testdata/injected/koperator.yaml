@@ -26,8 +26,6 @@ spec:
     env:
     - name: SIDECAR_MEMORY_LIMIT
       value: 192MiB
-    - name: GOMAXPROCS
-      value: "2"
     - name: GOMEMLIMIT
       value: 160MiB
     - name: KRAFTSIDE_HTTP_LISTEN

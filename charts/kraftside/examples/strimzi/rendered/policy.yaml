@@ -86,7 +86,7 @@ spec:
           (has(object.spec.hostNetwork) && object.spec.hostNetwork ? [JSONPatch{op: "remove", path: variables.place + "/ports"}] : []) +
           (variables.diskIsLimited ? [JSONPatch{op: "add", path: variables.place + "/resources/limits/ephemeral-storage", value: "1024Mi"}] : []) +
           (variables.noCPURequest ? [JSONPatch{op: "add", path: variables.place + "/resources/requests/cpu", value: "0"}] : []) +
-          (variables.bestEffort ? ['requests/cpu', 'requests/memory', 'limits/cpu', 'limits/memory'].map(r, JSONPatch{op: "remove", path: variables.place + "/resources/" + r}) + [JSONPatch{op: "add", path: variables.place + "/env/0", value: {"name": dyn("SIDECAR_MEMORY_LIMIT"), "value": dyn("384MiB")}}, JSONPatch{op: "add", path: variables.place + "/env/1", value: {"name": dyn("GOMAXPROCS"), "value": dyn("2")}}] : []) +
+          (variables.bestEffort ? ['requests/cpu', 'requests/memory', 'limits/cpu', 'limits/memory'].map(r, JSONPatch{op: "remove", path: variables.place + "/resources/" + r}) + [JSONPatch{op: "add", path: variables.place + "/env/0", value: {"name": dyn("SIDECAR_MEMORY_LIMIT"), "value": dyn("384MiB")}}] : []) +
           (variables.sharesResources ? ['cpu', 'memory'].map(r, JSONPatch{op: "add", path: variables.place + "/resources/requests/" + r, value: "0"}) : [])
 ---
 apiVersion: admissionregistration.k8s.io/v1

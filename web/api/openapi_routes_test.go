@@ -359,7 +359,7 @@ func routes(s *schemas) []route {
 			description: "Sidecars use this route to share what they have read about their brokers, the traffic of the topics, and the " +
 				"alerts that they may send or have sent. The response is a CBOR document in an internal format, with the requested sections.",
 			parameters: parameters{
-				stringParameter("readings", "Include the readings. With the value `relayed`, also include those of the peers."),
+				stringParameter("readings", "Include the readings. With the value `relayed`, also include the peers' readings."),
 				stringParameter("claims", "Include the alerts that the instance may send."),
 				stringParameter("records", "Include the alerts that it knows to have been sent."),
 				stringParameter("traffic", "Include high watermarks or topic baselines. The value is in an internal format."),

@@ -73,7 +73,8 @@ func (u *TopicUsers) InRange(first, last string, index TopicIndex) (subscribed, 
 		}
 		if len(index) > 0 && index[0].group == g {
 			topics := index[0].topics
-			if index = index[1:]; len(namesInRange(topics, first, last)) == 0 {
+			index = index[1:]
+			if len(namesInRange(topics, first, last)) == 0 {
 				continue
 			}
 		}

@@ -86,7 +86,8 @@ func (s *Sidecar) brokersLackingConfigs(fetched map[kafka.NodeID]fetchedConfigs)
 	for b := range v.Image.Cluster().Brokers() {
 		last, isFetched := fetched[b.ID]
 		isCurrent := isFetched && last.epoch == b.Epoch && (!last.isPolled || time.Since(last.at) < configsRefresh)
-		if !isCurrent && !b.Fenced && v.MetadataKnown() && (only == kafka.NoNode || b.ID == only) {
+		isNeeded := only == kafka.NoNode || b.ID == only
+		if isNeeded && !isCurrent && !b.Fenced && v.MetadataKnown() {
 			all = append(all, schedule.Target{Broker: b.ID, Epoch: b.Epoch})
 		}
 	}

@@ -49,7 +49,8 @@ func (s *Sidecar) measureConnectStatus(context.Context) *schedule.Measurement {
 	failed := make(map[string]bool)
 	take := func(ctx context.Context) {
 		v := s.View()
-		if interval = statusInterval; !v.MetadataKnown() {
+		interval = statusInterval
+		if !v.MetadataKnown() {
 			interval = lookInterval
 		} else if time.Since(discoveredAt) >= statusDiscoveryInterval {
 			readers, discoveredAt = s.updateStatusReaders(readers, v), time.Now()

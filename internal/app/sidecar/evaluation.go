@@ -47,7 +47,8 @@ func (e *evaluation) runIfDue(ctx context.Context) {
 	if !isRegular && (!isUrgent || began.Before(e.notBefore)) {
 		return
 	}
-	if e.brokers = brokers; isRegular {
+	e.brokers = brokers
+	if isRegular {
 		e.next = began.Add(minDiagnosisInterval)
 	}
 	e.run(ctx, began)
@@ -62,7 +63,7 @@ func (e *evaluation) run(ctx context.Context, now time.Time) {
 		e.isIDSaved = saveClusterID(e.config, id) == nil // the store reports an unwritable directory
 	}
 	v := e.server.handler.OwnedView()
-	// Many lagging groups slow the evaluation down, which must not delay the page for a broker.
+	// Many lagging groups slow the evaluation down, which must not delay an alert about a broker.
 	if isDue := e.nextSweep.Sub(now) < minDiagnosisInterval/2; !isDue && !e.rules.HasUnsentOutage(ctx, v, cluster, time.Now()) {
 		return
 	}

@@ -49,7 +49,7 @@ func measureVoters(
 	take := func(ctx context.Context) {
 		began, v := time.Now(), p.View()
 		works := v.MetadataKnown() && v.Metadata.Problem == nil && v.Metadata.SilentSince.IsZero()
-		if failures > 0 && isStalled() { // another query that hangs would delay the listener checks' own, and with it the page
+		if failures > 0 && isStalled() { // another query that hangs would delay the listener checks, which detect a lost quorum
 			interval = votersInterval
 			return
 		}

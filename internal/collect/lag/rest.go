@@ -9,7 +9,7 @@ import (
 
 // This file lets a round skip the groups that keep up. Such a group rests until it commits, until its oldest message may be too old,
 // or until something changes that all groups depend on. Meanwhile only the end offsets of its logs move, and each log remembers
-// those of the last rounds. The next read of the group replays the skipped rounds, with the same result as if each had visited it.
+// them for a few rounds. The next read of the group replays the skipped rounds, with the same result as if each had visited it.
 // With the detectors tag, verifyRest checks that in every round. Until that read, the group's archive can be 10 s behind.
 
 // keptRounds is the number of rounds that can be replayed.
@@ -82,14 +82,16 @@ func (t *Tracker) markCommitted() (isComplete bool) {
 
 // mayBeSkipped reports whether the round need not visit a group, provided that nothing has changed that all groups depend on.
 func (t *Tracker) mayBeSkipped(e listedGroup) bool {
-	return e.group != nil && t.roundAt < e.rest.until && t.round < e.rest.round && e.committedIn != t.round && e.taken.group == e.of
+	isResting := e.group != nil && t.roundAt < e.rest.until && t.round < e.rest.round
+	return isResting && e.committedIn != t.round && e.taken.group == e.of
 }
 
 // planRest returns for how long a group that has just been visited can rest.
 func (t *Tracker) planRest(g *group, of *pipeline.Group) rest {
 	isStreams := of.Type == groups.Streams || of.IsClassicStreams() // see watchChangelogs
 	hasOtherState := isStreams || g.hadUncommitted || len(g.vanished) > 0 || g.lacksTopic
-	if g.memo == nil || g.taken.group == nil || g.polledAt != 0 || hasOtherState || !t.isCurrent(of) {
+	seesEveryCommit := g.taken.group != nil && g.polledAt == 0 && t.isCurrent(of)
+	if g.memo == nil || hasOtherState || !seesEveryCommit {
 		return rest{}
 	}
 	until := g.at + tolerance
@@ -123,7 +125,7 @@ func (t *Tracker) wake(g *group) {
 	g.rest = rest{}
 }
 
-// lockAndWake is wake for a caller that goes on to read the group without the lock. No reader writes to a group that is awake.
+// lockAndWake is wake for a caller that then reads the group without the lock. No reader writes to a group that is awake.
 func (t *Tracker) lockAndWake(g *group) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -142,7 +144,8 @@ func (t *Tracker) catchUp(g *group) {
 // replay applies the next round to a resting group, and returns the lag in that round.
 func (g *group) replay(past pastRound) slot {
 	g.enterRound(g.round+1, past)
-	if g.knownAt = g.at; g.members > 0 {
+	g.knownAt = g.at
+	if g.members > 0 {
 		g.activeAt = g.at
 	}
 	for i := range g.readStates {

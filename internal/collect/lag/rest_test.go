@@ -57,7 +57,8 @@ func playRandomly(t *testing.T, seed uint64, visitsAll bool) (all []observed, sk
 				w.Tracker.WakeAll()
 			}
 			w.Run(w.Interval)
-			if skipped += w.Tracker.NumSkipped(); r.IntN(3) == 0 {
+			skipped += w.Tracker.NumSkipped()
+			if r.IntN(3) == 0 {
 				all = append(all, w.observe(fmt.Sprint("g", r.IntN(groups))))
 			}
 		}

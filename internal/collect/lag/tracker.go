@@ -269,7 +269,8 @@ func (t *Tracker) updateSharedInputs(v *pipeline.View, since int64) (hasChanged 
 	hasNewView := t.listedIn == nil || t.listedIn.Image.Topics() != v.Image.Topics() || !slices.Equal(before, t.offsetsPartitions)
 	hasChangedLog, knowsCommits := t.sampleLogs(since) || t.hasDroppedLog, t.markCommitted()
 	t.hasDroppedLog = false
-	return hasNewView || hasChangedLog || !knowsCommits || t.isOutdated || t.roundAt < since
+	isUnreliable := !knowsCommits || t.isOutdated || t.roundAt < since // the clock may have been set back
+	return hasNewView || hasChangedLog || isUnreliable
 }
 
 // takeGroup updates one group with the latest end offsets, and with its committed offsets if they have changed. It returns the commits

@@ -77,7 +77,7 @@ func (l *Leader) endOffsets(ctx context.Context, partitions []lag.Partition) ([]
 	return list, l.err
 }
 
-// want adds partitions to those of every read, and starts a read if one is due. It returns the read that is under way, or nil.
+// want includes some partitions in every read, and starts a read if one is due. It returns the read that is under way, or nil.
 func (l *Leader) want(ctx context.Context, partitions []lag.Partition) *reading {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -244,10 +244,12 @@ func (l *Leader) applyReading() {
 		case mayBeRecreated:
 			r.start, l.startsAt = -1, time.Time{}
 		}
-		if r.isCurrent = isCurrent; !isCurrent {
+		r.isCurrent = isCurrent
+		if !isCurrent {
 			continue
 		}
-		if r.readAt, r.watermark.Err = read.at, watermark.Err; watermark.Err == nil {
+		r.readAt, r.watermark.Err = read.at, watermark.Err
+		if watermark.Err == nil {
 			r.watermark = watermark
 		}
 	}

@@ -33,7 +33,7 @@ func (b Backoff) After(failures int, err error) time.Duration {
 	return min(b.First<<min(failures-1, maxDoublings), b.Max)
 }
 
-// Target is a broker to poll. A new Epoch, such as that of its registration, ends the broker's backoff.
+// Target is a broker to poll. A new Epoch, as after a new registration, ends the broker's backoff.
 type Target struct {
 	Broker kafka.NodeID
 	Epoch  int64

@@ -21,7 +21,8 @@ func (c *Checker) UpdateIncidents(current, wasCurrent map[int32]bool, visit func
 	for _, e := range c.ownGroups() {
 		g := e.group
 		if last := earlier.recall(c, g); last != nil && wasCurrent[g.Partition] {
-			if lasting[g] = last; visit != nil {
+			lasting[g] = last
+			if visit != nil {
 				visit(g, last)
 			}
 			continue

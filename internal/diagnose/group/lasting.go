@@ -34,7 +34,8 @@ func (c *Checker) swapWarnings() (earlier, next lastingWarnings) {
 // recall returns a group's last observation if the survey has found the same, and nil otherwise.
 func (all lastingWarnings) recall(c *Checker, g *pipeline.Group) *incident.Observation {
 	last, s := all[g], c.surveyed[g]
-	if last == nil || s == nil || !s.mayLast() || c.shared.Now < last.At || c.shared.Now-last.At >= warningLifetime {
+	isRecent := last != nil && last.At <= c.shared.Now && c.shared.Now < last.At+warningLifetime
+	if !isRecent || s == nil || !s.mayLast() {
 		return nil
 	}
 	isSame := func(f gradedKind, s incident.Symptom) bool {

@@ -36,7 +36,7 @@ type whatifDetails struct {
 	EmptyPartitions map[string]int
 }
 
-// simulation is a plan together with its effect on the partitions, which takes several passes over all of them.
+// simulation is a plan together with its effect on the partitions, which scans all of them several times.
 type simulation struct {
 	inputs planInputs
 	plan   *whatif.Plan

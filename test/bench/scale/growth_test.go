@@ -155,7 +155,8 @@ func cheapest(run func() (bytes int)) cost {
 	best := measure(run)
 	for total, runs := best.cpu, 1; runs < 3 && total < time.Second; runs++ {
 		c := measure(run)
-		if total += c.cpu; c.cpu < best.cpu {
+		total += c.cpu
+		if c.cpu < best.cpu {
 			best = c
 		}
 	}

@@ -38,7 +38,10 @@ func (s *Sidecar) measureRebalancing(context.Context) *schedule.Measurement {
 		return nil
 	}
 	poll := s.newCoordinatorPoll()
-	return &schedule.Measurement{Every: schedule.Fixed(rebalancingInterval), IsDelayed: true, Take: poll.Take, Stop: poll.Stop}
+	// One late response must not move all later polls. The poll itself skips a coordinator that is still responding.
+	return &schedule.Measurement{
+		Every: schedule.Fixed(rebalancingInterval), Pace: schedule.FromStart, IsDelayed: true, Take: poll.Take, Stop: poll.Stop,
+	}
 }
 
 func (s *Sidecar) newCoordinatorPoll() *schedule.Poll[rebalancingGroups] {

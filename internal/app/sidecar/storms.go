@@ -3,6 +3,7 @@ package sidecar
 import (
 	"context"
 
+	"github.com/kraftside/kraftside/internal/collect/batchheaders"
 	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/collect/stormwatch"
@@ -15,16 +16,16 @@ var _ = declare("the producer ID storm check", afterAnswer, func(s *Sidecar, _ c
 })
 
 // tailSource returns the source for the batch headers of a broker's partitions, or nil if this process may not read them.
-func (s *Sidecar) tailSource(id kafka.NodeID) stormwatch.Source {
+func (s *Sidecar) tailSource(id kafka.NodeID) batchheaders.Source {
 	switch {
 	case !s.isOurs(id) || s.lag == nil:
 		return nil
 	case s.ends.disk != nil:
-		return stormwatch.Disk{Reader: s.recentReader(id), Dirs: s.offsetsDirs()}
+		return batchheaders.Disk{Reader: s.recentReader(id), Dirs: s.offsetsDirs()}
 	case s.config.Lag.FetchBatchHeaders:
-		return stormwatch.Fetcher{Reader: s.recentReader(id), Broker: backpressure.Broker(s.clients.queries, id)}
+		return batchheaders.Fetcher{Reader: s.recentReader(id), Broker: backpressure.Broker(s.clients.queries, id)}
 	case id == s.node && (s.location.Dir != "" || len(s.config.Offsets.Dirs) > 0):
-		return stormwatch.Disk{Reader: logends.NewDir(s.offsetsDirs()), Dirs: s.offsetsDirs()}
+		return batchheaders.Disk{Reader: logends.NewDir(s.offsetsDirs()), Dirs: s.offsetsDirs()}
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/collect/batchheaders"
 	"github.com/kraftside/kraftside/internal/collect/newproducers"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/protocol/logdir"
@@ -38,7 +39,7 @@ func findNewProducers(v *pipeline.View, f *found, now int64) {
 			}
 			left--
 			tail := newproducers.Tail{FirstID: v.Storms.FirstID}
-			tail.AddActiveSegment(files, files.End()-newproducers.TailOffsets)
+			batchheaders.InActiveSegment(files, files.End()-newproducers.TailOffsets, tail.Add)
 			if result, isStorm := tail.Result(topic.Name(), number); isStorm {
 				all = append(all, result)
 				break

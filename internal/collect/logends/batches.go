@@ -120,17 +120,18 @@ func (b *Broker) findBatches(ctx context.Context, lookups []lag.Lookup, found []
 	return cost
 }
 
-// fetchByName limits a Fetch request to the versions that identify topics by name.
-type fetchByName struct{ *kmsg.FetchRequest }
+// FetchByName limits a Fetch request to the versions that identify topics by name.
+type FetchByName struct{ *kmsg.FetchRequest }
 
-func (fetchByName) MaxVersion() int16 { return 12 }
+// MaxVersion implements kmsg.Request.
+func (FetchByName) MaxVersion() int16 { return 12 }
 
 // fetchHeader requests a single byte, to which a broker responds with exactly one batch (KIP-74).
 func (b *Broker) fetchHeader(ctx context.Context, p lag.Partition, offset int64, inspect inspector) (*recordbatch.Header, load) {
 	req, partition := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
 	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.Number, offset, 1
 	req.MaxBytes, req.Topics = 1, []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	resp, load := askFor[*kmsg.FetchResponse](ctx, b, fetchByName{req})
+	resp, load := askFor[*kmsg.FetchResponse](ctx, b, FetchByName{req})
 	if resp == nil && load.isLate {
 		b.denied.addFor(lateDetailPause, kmsg.Fetch, p.Topic, errTooCostly)
 	}

@@ -6,9 +6,7 @@ package newproducers
 
 import (
 	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/internal/protocol/logdir"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
-	"github.com/kraftside/kraftside/kafka"
 )
 
 const (
@@ -39,24 +37,6 @@ func (t *Tail) Add(h *recordbatch.Header) bool {
 		t.earliest, t.latest = min(t.earliest, h.MaxTimestamp), max(t.latest, h.MaxTimestamp)
 	}
 	return t.batches < TailOffsets
-}
-
-// AddFetched counts the batches in a Fetch response, of which the last may be truncated.
-func (t *Tail) AddFetched(batches []byte) {
-	for len(batches) >= recordbatch.HeaderSize {
-		h, err := recordbatch.ParseHeader((*[recordbatch.HeaderSize]byte)(batches))
-		if err != nil || !t.Add(&h) {
-			return
-		}
-		batches = batches[min(h.Size, len(batches)):]
-	}
-}
-
-// AddActiveSegment counts the batches from an offset on. It never opens an older segment than the active one.
-func (t *Tail) AddActiveSegment(files *logdir.Listing, from kafka.Offset) {
-	if n := len(files.Segments); n > 0 {
-		_ = files.Headers(max(from, files.Segments[n-1].Base), t.Add) // the batches before an error still count
-	}
 }
 
 // Result returns the counts, and whether they show short-lived producers.

@@ -8,12 +8,16 @@ package stormwatch
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/collect/batchheaders"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/newproducers"
 	"github.com/kraftside/kraftside/internal/collect/schedule"
@@ -42,7 +46,7 @@ type Watcher struct {
 	View     func() *pipeline.View
 	Readings *readings.Registry
 	// Source returns the source for a broker's logs, or nil if this process does not read that broker.
-	Source func(kafka.NodeID) Source
+	Source func(kafka.NodeID) batchheaders.Source
 
 	brokers map[kafka.NodeID]*broker
 	// since is the start of the storm that brokers describes.
@@ -52,7 +56,7 @@ type Watcher struct {
 // broker is the state of the search on one broker.
 type broker struct {
 	id     kafka.NodeID
-	source Source
+	source batchheaders.Source
 	turn   int // the index of the first partition of the next round
 	// partitions and ends are the first reading of the current round.
 	partitions []lag.Partition
@@ -176,18 +180,19 @@ func (b *broker) completeRound(ctx context.Context, firstID, now int64) {
 	})
 	ctx, cancel := inflight.WithTimeout(backpressure.Optional(ctx), timeout)
 	defer cancel()
-	left := b.source.TailsPerRound()
+	left := b.source.ReadsPerRound()
 	for _, g := range grown {
 		if now-b.readAt[g.Topic] < revisitAfter {
 			continue
 		}
 		b.readAt[g.Topic] = now
 		tail := newproducers.Tail{FirstID: firstID}
-		err := b.source.ReadTail(ctx, g.Partition, max(g.from, g.end-newproducers.TailOffsets), &tail)
+		err := b.source.Headers(ctx, g.Partition, max(g.from, g.end-newproducers.TailOffsets), tail.Add)
 		if found, isStorm := tail.Result(g.Topic, g.Number); isStorm {
 			b.found[g.Topic] = found
 		}
-		if left--; left == 0 || err != nil || ctx.Err() != nil {
+		_, isOfPartition := errors.AsType[*kerr.Error](err)
+		if left--; left == 0 || err != nil && !isOfPartition || ctx.Err() != nil {
 			return
 		}
 	}

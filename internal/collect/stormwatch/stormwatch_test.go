@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kraftside/kraftside/internal/collect/batchheaders"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/facts/readings"
@@ -31,14 +32,14 @@ type fixture struct {
 	readings, fetches int
 }
 
-func newFixture(t *testing.T, topics int, source func(*fixture) Source) *fixture {
+func newFixture(t *testing.T, topics int, source func(*fixture) batchheaders.Source) *fixture {
 	f := &fixture{Cluster: webtest.New(t, pipeline.Options{Scope: pipeline.All}), t: t, dir: t.TempDir(), batches: make(map[string][][]byte)}
 	f.Metadata(`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":1,"fenced":false}`)
 	for n := range topics {
 		f.Metadata(fmt.Sprintf(`TopicRecord {"name":"t%d","topicId":"$%d"}`, n, n+1),
 			fmt.Sprintf(`PartitionRecord {"topicId":"$%d","partitionId":0,"replicas":[1],"isr":[1],"leader":1,"directories":["$101"]}`, n+1))
 	}
-	f.watcher = &Watcher{View: f.View, Readings: readings.NewRegistry(1), Source: func(kafka.NodeID) Source { return source(f) }}
+	f.watcher = &Watcher{View: f.View, Readings: readings.NewRegistry(1), Source: func(kafka.NodeID) batchheaders.Source { return source(f) }}
 	return f
 }
 
@@ -53,7 +54,7 @@ func (f *fixture) Ends(_ context.Context, partitions []lag.Partition) (map[lag.P
 
 func (f *fixture) Request(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
 	f.fetches++
-	topic := req.(fetchByName).Topics[0]
+	topic := req.(logends.FetchByName).Topics[0]
 	var records []byte
 	for _, batch := range f.batches[topic.Topic][topic.Partitions[0].FetchOffset:] {
 		records = append(records, batch...)
@@ -100,13 +101,13 @@ func (f *fixture) step() []readings.NewProducers {
 	return nil
 }
 
-func fetcher(f *fixture) Source { return Fetcher{Reader: f, Broker: f} }
-func disk(f *fixture) Source {
-	return Disk{Reader: f, Dirs: []string{filepath.Join(f.dir, "other"), f.dir}}
+func fetcher(f *fixture) batchheaders.Source { return batchheaders.Fetcher{Reader: f, Broker: f} }
+func disk(f *fixture) batchheaders.Source {
+	return batchheaders.Disk{Reader: f, Dirs: []string{filepath.Join(f.dir, "other"), f.dir}}
 }
 
 func TestNamesTheTopicOnlyDuringAStorm(t *testing.T) {
-	for _, source := range []func(*fixture) Source{disk, fetcher} {
+	for _, source := range []func(*fixture) batchheaders.Source{disk, fetcher} {
 		f := newFixture(t, 4, source)
 		f.write("t0", 50, shortLived) // these are old, and may be cold
 		require.Empty(t, f.step())

@@ -102,6 +102,7 @@ func (m *Meter) observe(r *reading) {
 	ofGroups.findings(m.findings.of(v, m.o.Now(), len(fresh) == 0, checker, tracker))
 	r.clusterFindings(v, checker)
 	r.disks(v)
+	r.signals(v)
 	if m.o.Exporter != nil {
 		r.backlog(m.o.Exporter())
 	}

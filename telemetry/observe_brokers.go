@@ -4,6 +4,7 @@ import (
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -57,5 +58,24 @@ func (r *reading) disk(d *readings.Disk, now int64, labels ...string) {
 	}
 	if d.Filling != nil && d.Filling.FullAt > now {
 		r.set("kraftside.disk.until_full", float64(d.Filling.FullAt-now)/1000, labels...)
+	}
+}
+
+var signalMetrics = map[signals.Kind]string{
+	signals.DiskLatency:     "kraftside.broker.disk.latency",
+	signals.DiskUtilization: "kraftside.broker.disk.busy_ratio",
+	signals.CPUThrottling:   "kraftside.broker.cpu.throttled_ratio",
+	signals.Connections:     "kraftside.broker.connections",
+	signals.InboundPackets:  "kraftside.broker.inbound_packet_rate",
+	signals.OpenFiles:       "kraftside.broker.open_files",
+}
+
+// signals records the signals of the local broker. Its peers report their own.
+func (r *reading) signals(v *pipeline.View) {
+	for _, s := range v.Readings.Signals(v.NodeID, r.meter.o.Now().UnixMilli()) {
+		r.set(signalMetrics[s.Kind], s.Level.Value, "broker", nodeText(v.NodeID))
+		if s.Level.Limit > 0 {
+			r.set(signalMetrics[s.Kind]+".limit", s.Level.Limit, "broker", nodeText(v.NodeID))
+		}
 	}
 }

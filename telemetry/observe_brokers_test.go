@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -25,8 +26,13 @@ func fillingMeter(t *testing.T, cluster string) *Meter {
 	disks := &readings.Disks{At: now, Dirs: []readings.Disk{{
 		Dir: "/data", Total: 1000, Available: 100, Inodes: 400, FreeInodes: 300, Filling: &readings.Filling{IsUrgent: true, FullAt: now + 90_000},
 	}}}
-	registry.Update(1, func(n *readings.Node) { n.Disks = disks })
-	registry.Learn([]readings.Report{{Observer: 2, Nodes: []readings.Node{{ID: 2, Disks: disks}}}}, now)
+	reading := &signals.Reading{At: now, Values: []signals.Value{
+		{Kind: signals.DiskLatency, Value: 0.002}, {Kind: signals.DiskUtilization, Value: 0.5}, {Kind: signals.CPUThrottling, Value: 0.125},
+		{Kind: signals.Connections, Value: 40, Limit: 500}, {Kind: signals.InboundPackets, Value: 900},
+		{Kind: signals.OpenFiles, Value: 300, Limit: 1024},
+	}}
+	registry.Update(1, func(n *readings.Node) { n.Disks, n.Signals = disks, reading })
+	registry.Learn([]readings.Report{{Observer: 2, Nodes: []readings.Node{{ID: 2, Disks: disks, Signals: reading}}}}, now)
 	m, _ := newMeter(t, func(o *Options) { o.ClusterName, o.View, o.Now = cluster, c.View, c.Now })
 	return m
 }
@@ -34,13 +40,21 @@ func fillingMeter(t *testing.T, cluster string) *Meter {
 func TestBrokerSamples(t *testing.T) {
 	text, _ := scrape(t, fillingMeter(t, ""), "")
 	require.Equal(t, []string{
+		`kraftside_broker_connections{broker="1"} 40`,
+		`kraftside_broker_connections_limit{broker="1"} 500`,
+		`kraftside_broker_cpu_throttled_ratio{broker="1"} 0.125`,
+		`kraftside_broker_disk_busy_ratio{broker="1"} 0.5`,
+		`kraftside_broker_disk_latency_seconds{broker="1"} 0.002`,
+		`kraftside_broker_inbound_packet_rate{broker="1"} 900`,
+		`kraftside_broker_open_files{broker="1"} 300`,
+		`kraftside_broker_open_files_limit{broker="1"} 1024`,
 		`kraftside_cluster_finding{broker="1",kind="diskFilling",severity="critical"} 1`,
 		`kraftside_cluster_finding{broker="2",kind="diskFilling",severity="critical"} 1`,
 		`kraftside_disk_available_bytes{broker="1",dir="/data"} 100`,
 		`kraftside_disk_inodes_used_ratio{broker="1",dir="/data"} 0.25`,
 		`kraftside_disk_size_bytes{broker="1",dir="/data"} 1000`,
 		`kraftside_disk_until_full_seconds{broker="1",dir="/data"} 90`,
-	}, regexp.MustCompile(`(?m)^kraftside_(disk|cluster_finding).*`).FindAllString(text, -1))
+	}, regexp.MustCompile(`(?m)^kraftside_(broker_|disk|cluster_finding).*`).FindAllString(text, -1))
 }
 
 // silentMeter returns the meter of a process in whose cluster the topic orders has exceeded its max-silence.

@@ -60,7 +60,8 @@ func (l *Lag) settings() []setting {
 		{"interval", duration(&l.Interval), "how often to read log end offsets, from 500ms to 1m. " +
 			"With many groups, the interval is longer: at least 5s for 10,000 to 100,000 groups, and 10s for 200,000"},
 		{"fetch-batch-headers", boolean(&l.FetchBatchHeaders), "with lag.source kafka, fetch record batches to explain a " +
-			"stalled group or a producer ID storm. Their records are not decoded. Requires READ on the topics"},
+			"stalled group or a producer ID storm, and to describe a topic's producers. " +
+			"Their records are not decoded. Requires READ on the topics"},
 		{"metrics.worst", count(&l.Metrics.Worst, maxWorst),
 			"number of most-lagging groups that get their own time series"},
 		{"metrics.groups", expression(&l.Metrics.Groups),

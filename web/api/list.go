@@ -76,6 +76,8 @@ type SubscriptionList struct {
 	OffsetsOnly Subscriptions `json:"offsetsOnly,omitempty"`
 	// Sizes holds the sizes of the partitions that the local broker leads, if the request has the parameter measure.
 	Sizes LeaderSizes `json:"sizes,omitempty"`
+	// Batches describes the partitions of the first topic that the local broker leads, if the request has the parameter producers.
+	Batches *BatchSample `json:"batches,omitempty"`
 	Completeness
 }
 

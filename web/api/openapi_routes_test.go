@@ -104,6 +104,9 @@ func paged(own ...*openapi3.Parameter) parameters { return slices.Concat(own, pa
 var measureParameter = queryParameter("measure", openapi3.NewBoolSchema(),
 	"Also return sizes. They are read from the leaders, for up to 10,000 partitions per broker and minute.")
 
+var producersParameter = queryParameter("producers", openapi3.NewBoolSchema(),
+	"Also describe the topic's producers. Each instance samples the batch headers of up to five topics per minute.")
+
 const badParameter = "`badRequest`: a parameter is invalid. The message names it."
 
 // routes lists every route of web.Server. A test in package web fails if the two differ.
@@ -128,7 +131,7 @@ func routes(s *schemas) []route {
 		{
 			pattern: "GET /v1/topics/{topic}", id: "getTopic", tag: "Cluster", response: api.OneTopic{},
 			summary:    "Get a topic",
-			parameters: parameters{pathParameter("topic", "The topic name."), measureParameter, localParameter},
+			parameters: parameters{pathParameter("topic", "The topic name."), measureParameter, producersParameter, localParameter},
 			failures:   map[int]string{404: "`notFound`: the topic does not exist."},
 		},
 		{
@@ -330,7 +333,7 @@ func routes(s *schemas) []route {
 			parameters: parameters{
 				stringParameter("first", "The first topic name in the range, inclusive."),
 				stringParameter("last", "The last topic name in the range, inclusive. Without it, the range is empty."),
-				measureParameter, stringParameter("match", "Measure only the topics that match this regular expression."),
+				measureParameter, producersParameter, stringParameter("match", "Measure only the topics that match this regular expression."),
 			},
 			failures: invalid,
 		},

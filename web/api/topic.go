@@ -22,6 +22,8 @@ type Topic struct {
 	Traffic *TopicTraffic `json:"traffic,omitempty"`
 	// Size is present if the request has the parameter measure, and the instance can read logs or query brokers.
 	Size *TopicSize `json:"size,omitempty"`
+	// Producers is present if a request for one topic has the parameter producers, and anything is known about them.
+	Producers *TopicProducers `json:"producers,omitempty"`
 	// ChangedAt identifies the latest metadata record that referred to the topic. It is null if none of the queried
 	// instance's groups subscribes to the topic, or if there has been no such record since one did.
 	ChangedAt *ChangedAt `json:"changedAt"`

@@ -38,6 +38,7 @@ func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
 	default:
 		a, earlier = calmAnswer(d, date), withoutSettling(&d.Diagnosis, earlier)
 	}
+	a.Also = append(a.Also, abnormalSignals(d.Signals, clock)...)
 	if cause := explainedByOthers(lead); cause != "" {
 		a.Also = append(a.Also, cause)
 	}

@@ -145,15 +145,16 @@ func (s *Sidecar) configsAdvice(err error) string {
 
 var errNoConfigs = errors.New("the response contains no configuration")
 
-// describeBroker fetches the static and default values of the broker configs that affect topics and groups. If polled is
-// set, it fetches the effective values instead.
+// describeBroker fetches the static and default values of the broker configs that affect topics, groups and connections.
+// If polled is set, it fetches the effective values instead.
 func describeBroker(ctx context.Context, broker kmsg.Requestor, id kafka.NodeID, polled bool) (configs []brokerconfig.Config, err error) {
 	names := append(admin.BrokerConfigs(), brokerconfig.AutoLeaderRebalance, "offsets.retention.minutes",
 		"group.max.size", "group.consumer.max.size", "group.share.max.size", "group.streams.max.size",
 		"group.min.session.timeout.ms", "group.max.session.timeout.ms", "offsets.topic.replication.factor",
 		"group.consumer.assignors", "group.share.assignors", "group.streams.assignors",
 		"replica.selector.class", "follower.fetch.last.tiered.offset.enable",
-		"transaction.max.timeout.ms", "transaction.two.phase.commit.enable")
+		"transaction.max.timeout.ms", "transaction.two.phase.commit.enable",
+		"listeners", "controller.listener.names", "max.connections")
 	if polled {
 		names = append(names, "advertised.listeners", "listener.security.protocol.map") // polled metadata shows only one listener
 		names = append(names, "follower.replication.throttled.rate", "leader.replication.throttled.rate")

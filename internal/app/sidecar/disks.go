@@ -26,16 +26,24 @@ func (s *Sidecar) newDiskWatcher() *diskwatch.Watcher {
 	if s.node == kafka.NoNode {
 		return diskwatch.New(c)
 	}
+	c.Dirs = s.localDirs()
 	if s.location.Dir != "" {
-		c.MetadataDir = filepath.Dir(s.location.Dir)
-		c.Dirs = append(c.Dirs, c.MetadataDir)
-	}
-	for _, dir := range s.config.Offsets.Dirs {
-		if dir = filepath.Clean(dir); !slices.Contains(c.Dirs, dir) {
-			c.Dirs = append(c.Dirs, dir)
-		}
+		c.MetadataDir = c.Dirs[0]
 	}
 	return diskwatch.New(c)
+}
+
+// localDirs returns the local broker's log directories that are mounted, starting with the one that has the metadata log.
+func (s *Sidecar) localDirs() (dirs []string) {
+	if s.location.Dir != "" {
+		dirs = append(dirs, filepath.Dir(s.location.Dir))
+	}
+	for _, dir := range s.config.Offsets.Dirs {
+		if dir = filepath.Clean(dir); !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
 }
 
 func (s *Sidecar) newDiskRefresher() *diskwatch.Refresher {

@@ -68,12 +68,16 @@ func (s *Sidecar) newServer() (*server, error) {
 	if s.readsEnds() {
 		sizer := &topicprobe.Sizer{NewReader: s.directReader}
 		o.TopicSizes, o.PartitionSizes, o.EmptyPartitions = sizer.Sizes, sizer.PartitionSizes, sizer.EmptyPartitions
+		o.SampleBatches = (&topicprobe.BatchSampler{Source: s.tailSource}).Sample
 		o.SampleTraffic = func(ctx context.Context, v *pipeline.View, topics []image.Topic) []*api.TopicTraffic {
 			if s.sampleTraffic == nil {
 				return nil
 			}
 			return s.sampleTraffic(ctx, v, topics)
 		}
+	}
+	if s.clients.queries != nil {
+		o.TransactionalIDs = (&topicprobe.TransactionalIDs{Brokers: s.liveBrokers}).Of
 	}
 	o.Backfill = func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error) {
 		return s.pipeline.ServeBackfill(broker, request, now)

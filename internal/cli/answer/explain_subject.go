@@ -17,6 +17,7 @@ type SubjectExplanation struct {
 	Incidents []api.Incident    `json:"incidents"`
 	Hosts     []string          `json:"hosts,omitempty"`
 	Traffic   *api.TopicTraffic `json:"traffic,omitempty"`
+	Signals   []api.Signal      `json:"signals,omitempty"`
 	// Pod is present for a broker with --pods.
 	Pod *workload.BrokerPod `json:"pod,omitempty"`
 	Scope
@@ -25,7 +26,8 @@ type SubjectExplanation struct {
 // NewSubjectExplanation wraps d for printing.
 func NewSubjectExplanation(d *api.SubjectDiagnosis, s Scope) *SubjectExplanation {
 	return &SubjectExplanation{
-		Subject: d.Subject, Answer: d.Answer, Diagnosis: d.Diagnosis, Incidents: d.Incidents, Hosts: d.Hosts, Traffic: d.Traffic, Scope: s,
+		Subject: d.Subject, Answer: d.Answer, Diagnosis: d.Diagnosis, Incidents: d.Incidents, Hosts: d.Hosts, Traffic: d.Traffic,
+		Signals: d.Signals, Scope: s,
 	}
 }
 
@@ -36,7 +38,8 @@ func (e *SubjectExplanation) Warn(t *display.Text) {
 	}
 }
 
-// Text prints the answer. With -o wide, it prints every finding with its evidence and its affected groups, and the incidents.
+// Text prints the answer. With -o wide, it prints every finding with its evidence and its affected groups, a broker's signals, and
+// the incidents.
 func (e *SubjectExplanation) Text(t *display.Text) {
 	common := &Explanation{Incidents: e.Incidents, Scope: e.Scope}
 	if !t.Wide || len(e.Diagnosis.Findings) == 0 || len(e.Diagnosis.Related) > 0 {
@@ -65,5 +68,6 @@ func (e *SubjectExplanation) Text(t *display.Text) {
 		p.add("Pods", e.Answer.Pods)
 		p.print(document.Quoted("Log", e.Answer.Log, e.Answer.Quote...))
 	}
+	signalTable(t, e.Signals)
 	common.incidents(t)
 }

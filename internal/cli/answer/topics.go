@@ -122,7 +122,7 @@ func changedAt(t *display.Text, c *api.ChangedAt) string {
 	return fmt.Sprintf("%s, offset %s", t.Format(int64(*c.Timestamp)), number(c.Offset))
 }
 
-// Details prints each topic's traffic, hash, groups and partitions.
+// Details prints each topic's traffic, producers, hash, groups and partitions.
 func (a *Topics) Details(t *display.Text) {
 	for i := range a.Topics {
 		a.details(t, &a.Topics[i])
@@ -132,7 +132,7 @@ func (a *Topics) Details(t *display.Text) {
 func (a *Topics) details(t *display.Text, topic *api.Topic) {
 	t.Printf("%s   %s   id %s\n\n", t.Bold(humanize.Name(topic.Name)), humanize.Count(len(topic.Partitions), "partition"),
 		topic.TopicID)
-	rows := append(trafficRows(topic), []string{"hash", a.hashes(&topic.Hash)[0]})
+	rows := slices.Concat(trafficRows(topic), producerRows(t, topic.Producers), [][]string{{"hash", a.hashes(&topic.Hash)[0]}})
 	if a.Scheme == topichash.KIP {
 		rows = append(rows, []string{"KIP hash", number(topic.Hash.KIP)})
 	}
@@ -148,6 +148,7 @@ func (a *Topics) details(t *display.Text, topic *api.Topic) {
 	t.Table("", partitionRows(t, topic))
 	var notes topicNotes
 	notes.add(topic)
+	notes.addProducers(topic.Producers)
 	notes.print(t)
 }
 

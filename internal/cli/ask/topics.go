@@ -21,7 +21,8 @@ func (c *Client) Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Complete
 	return slices.Values(l.items), &l.Completeness, nil
 }
 
-// MeasureTopics adds sizes to the results of Topics and Topic, and sampled rates in a one-shot query. That takes requests to the brokers.
+// MeasureTopics adds sizes to the results of Topics and Topic, producers to the result of Topic, and sampled rates in a one-shot query.
+// That takes requests to the brokers.
 func (c *Client) MeasureTopics() { c.measuresTopics = true }
 
 func (c *Client) topicParameters() url.Values {
@@ -46,10 +47,24 @@ func joinTopics(a, b *api.Topic) api.Topic {
 		if t.Size != nil && (out.Size == nil || t.Size.Problem == "") {
 			out.Size = t.Size
 		}
+		if sampledBatches(t) > sampledBatches(&out) {
+			out.Producers = t.Producers
+		}
 	}
 	out.Groups = union(a.Groups, b.Groups)
 	out.OffsetsOnlyGroups = union(a.OffsetsOnlyGroups, b.OffsetsOnlyGroups)
 	return out
+}
+
+// sampledBatches ranks what a server knows about a topic's producers.
+func sampledBatches(t *api.Topic) int {
+	switch {
+	case t.Producers == nil:
+		return -2
+	case t.Producers.Sample == nil:
+		return -1
+	}
+	return t.Producers.Sample.Batches
 }
 
 func union(a, b []string) []string {
@@ -72,9 +87,13 @@ func (c *Client) Topic(ctx context.Context, name string) (*api.OneTopic, error) 
 	if err := c.checkSameCluster(ctx); err != nil {
 		return nil, err
 	}
+	q := c.topicParameters()
+	if c.measuresTopics {
+		q.Set("producers", "true")
+	}
 	results := each(ctx, c, func(ctx context.Context, s *server) (*list[api.Topic], error) {
 		var t api.OneTopic
-		if _, err := c.get(ctx, s, "/topics/"+api.PathElement(name), c.topicParameters(), &t); err != nil {
+		if _, err := c.get(ctx, s, "/topics/"+api.PathElement(name), q, &t); err != nil {
 			return nil, err
 		}
 		if t.Topic == nil {

@@ -18,7 +18,7 @@ func topicsCommand(out *display.Output) *cobra.Command {
 		Use:   "topics [TOPIC]",
 		Short: "List topics with their traffic and groups, or describe one",
 		Long: `topics lists each topic's write rate, last write, size on its leaders, and groups.
--o wide adds its hash. Given a TOPIC, it adds each partition's replicas and racks.
+-o wide adds its hash. Given a TOPIC, it adds its producers, and each partition's replicas and racks.
 
 ` + sourceHelp,
 		Example: `  kraftside topics orders

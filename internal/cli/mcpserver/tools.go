@@ -54,7 +54,7 @@ type explainInput struct {
 
 type topicsInput struct {
 	Cluster
-	Topic string `json:"topic,omitempty" jsonschema:"only this topic, with its partitions"`
+	Topic string `json:"topic,omitempty" jsonschema:"only this topic, with its producers and partitions"`
 }
 
 type groupsInput struct {

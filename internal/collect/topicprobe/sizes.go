@@ -1,5 +1,5 @@
-// Package topicprobe measures topics when a user lists them: the sizes of their logs, and the write rates that a one-shot query has had
-// no time to learn. Results are cached and requests are limited, so that repeated listings cannot load a broker.
+// Package topicprobe measures topics when a user lists them: the sizes of their logs, their producers, and the write rates that a
+// one-shot query has had no time to learn. Results are cached and requests are limited, so that repeated listings cannot load a broker.
 //
 // Sizes are read only for a request with measure=true. Each sidecar measures its own broker, and returns the result with its
 // subscriptions.
@@ -99,6 +99,13 @@ func byLeader(topics []image.Topic) map[kafka.NodeID][]replica {
 	return led
 }
 
+// dropOtherLeaders keeps the leaders that this process is responsible for.
+func dropOtherLeaders(v *pipeline.View, led map[kafka.NodeID][]replica) {
+	maps.DeleteFunc(led, func(id kafka.NodeID, _ []replica) bool {
+		return id == kafka.NoNode || v.Scope != pipeline.All && id != v.NodeID
+	})
+}
+
 // PartitionSizes is like Sizes, for distinct partitions.
 func (s *Sizer) PartitionSizes(ctx context.Context, v *pipeline.View, partitions []lag.Partition) (_ map[lag.Partition]int64, problem string) {
 	led := make(map[kafka.NodeID][]replica)
@@ -123,9 +130,7 @@ type measurement func(l *leader, ctx context.Context, replicas []replica, limit 
 
 // measure skips the leaders that this process is not responsible for.
 func (s *Sizer) measure(ctx context.Context, v *pipeline.View, led map[kafka.NodeID][]replica, take measurement) (all []size) {
-	maps.DeleteFunc(led, func(id kafka.NodeID, _ []replica) bool {
-		return id == kafka.NoNode || v.Scope != pipeline.All && id != v.NodeID
-	})
+	dropOtherLeaders(v, led)
 	limit := maxSizesPerBroker
 	if v.Scope == pipeline.All {
 		limit = min(limit, maxSizesOfAllBrokers/max(1, v.Image.Cluster().NumBrokers()))

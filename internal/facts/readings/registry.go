@@ -15,6 +15,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -34,6 +35,8 @@ type Node struct {
 	NewProducers []NewProducers `json:"newProducers,omitempty"`
 	// Disks is the state of the broker's log directories.
 	Disks *Disks `json:"disks,omitempty"`
+	// Signals is read only by the broker's own sidecar.
+	Signals *signals.Reading `json:"signals,omitempty"`
 	// Contact concerns the node as a broker, and Controller as a controller.
 	Contact    *Contact   `json:"contact,omitempty"`
 	Controller *Contact   `json:"controller,omitempty"`
@@ -83,6 +86,8 @@ type Registry struct {
 	peers map[kafka.NodeID]peerReport
 	// diskHistory holds each broker's samples, oldest first. It is not exchanged with peers.
 	diskHistory map[kafka.NodeID][]DiskSample
+	// signals is not exchanged either, so a broker's history outlasts its sidecar.
+	signals signals.Board
 }
 
 // peerReport is a Report with the local time at which it was made.
@@ -95,7 +100,7 @@ type peerReport struct {
 func NewRegistry(observer kafka.NodeID) *Registry {
 	return &Registry{
 		observer: observer, own: make(map[kafka.NodeID]Node), peers: make(map[kafka.NodeID]peerReport),
-		diskHistory: make(map[kafka.NodeID][]DiskSample),
+		diskHistory: make(map[kafka.NodeID][]DiskSample), signals: make(signals.Board),
 	}
 }
 
@@ -109,6 +114,9 @@ func (r *Registry) Update(id kafka.NodeID, change func(*Node)) {
 	change(&n)
 	r.own[id] = n
 	r.noteDisks(&n)
+	if n.Signals != nil {
+		r.signals.Add(id, n.Signals, n.Signals.At)
+	}
 }
 
 // Retain drops the readings of the nodes that no longer exist, and the reports of their sidecars.
@@ -118,6 +126,11 @@ func (r *Registry) Retain(exists func(kafka.NodeID) bool) {
 	maps.DeleteFunc(r.own, func(id kafka.NodeID, _ Node) bool { return id != r.observer && !exists(id) })
 	maps.DeleteFunc(r.peers, func(id kafka.NodeID, _ peerReport) bool { return !exists(id) })
 	maps.DeleteFunc(r.diskHistory, func(id kafka.NodeID, _ []DiskSample) bool { return !exists(id) })
+	for id := range r.signals {
+		if !exists(id) {
+			delete(r.signals, id)
+		}
+	}
 }
 
 // Learn keeps the peers' reports that are newer than those that it has. It takes ownership of them.
@@ -133,6 +146,9 @@ func (r *Registry) Learn(reports []Report, now int64) {
 		for i := range report.Nodes {
 			report.Nodes[i].Observer = report.Observer
 			r.noteDisks(&report.Nodes[i])
+			if n := &report.Nodes[i]; n.Signals != nil {
+				r.signals.Add(n.ID, n.Signals, at)
+			}
 		}
 		r.peers[report.Observer] = peerReport{at, report.Nodes}
 	}

@@ -62,6 +62,7 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	d := convert.SubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents)
 	if id.Kind == subject.Broker {
 		d.Hosts = convert.AdvertisedHosts(v.Image, id.NodeID())
+		d.Signals = convert.Signals(v.Readings.Signals(id.NodeID(), now.UnixMilli()))
 	}
 	switch wantsDetail := q.Get("detail") == "true"; {
 	case wantsDetail && id.Kind == subject.Broker:

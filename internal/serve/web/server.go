@@ -100,6 +100,10 @@ type Options struct {
 	Disks func(context.Context, kafka.NodeID) *readings.Disks
 	// EmptyPartitions is like TopicSizes, but counts the partitions that have no messages. It may be nil.
 	EmptyPartitions func(context.Context, *pipeline.View, []image.Topic) map[string]int
+	// SampleBatches reads the newest batch headers of a topic on the same leaders. It may be nil.
+	SampleBatches func(context.Context, *pipeline.View, image.Topic) *api.BatchSample
+	// TransactionalIDs names some producers of a topic. It may be nil.
+	TransactionalIDs func(ctx context.Context, topic kafka.TopicID, producerIDs []int64) []string
 	// SampleTraffic measures the traffic of some topics, sorted by name, in a process that does not watch it. Both the function
 	// and its result may be nil.
 	SampleTraffic func(context.Context, *pipeline.View, []image.Topic) []*api.TopicTraffic

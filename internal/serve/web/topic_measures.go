@@ -11,10 +11,12 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// These are how long a request waits for the sizes of topics. A peer must respond before its caller times out.
+// These are how long a request waits for the sizes of topics, and for their producers. A peer must respond before its caller times out.
 const (
-	sizesPatience     = 5 * time.Second
-	peerSizesPatience = time.Second
+	sizesPatience       = 5 * time.Second
+	peerSizesPatience   = time.Second
+	producersPatience   = 2 * time.Second
+	peerBatchesPatience = time.Second / 2
 )
 
 // wantsMeasures reports whether a request has asked for the values that take requests to the brokers.
@@ -28,6 +30,34 @@ func (s *Server) ownSizes(r *http.Request, v *pipeline.View, topics []image.Topi
 	ctx, cancel := context.WithTimeout(r.Context(), patience)
 	defer cancel()
 	return s.o.TopicSizes(ctx, v, topics)
+}
+
+func wantsProducers(r *http.Request) bool { return r.URL.Query().Get("producers") == "true" }
+
+// ownBatches samples a topic on the leaders that this process is responsible for. It returns nil if it has no way to.
+func (s *Server) ownBatches(r *http.Request, v *pipeline.View, name string, patience time.Duration) *api.BatchSample {
+	t, exists := v.Image.Topics().ByName(name)
+	if s.o.SampleBatches == nil || !exists || v.Freshness(s.o.Now()).Metadata() != pipeline.Current {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	defer cancel()
+	return s.o.SampleBatches(ctx, v, t)
+}
+
+// producersOf combines a topic's ACLs with a sample, which may be nil. It returns nil if there is neither.
+func (s *Server) producersOf(r *http.Request, v *pipeline.View, t image.Topic, sample *api.BatchSample) *api.TopicProducers {
+	out := convert.TopicProducers(v.Image, t.Name())
+	if sample == nil && out.ACLs != "some" {
+		return nil
+	}
+	out.Sample = sample
+	if sample != nil && s.o.TransactionalIDs != nil {
+		ctx, cancel := context.WithTimeout(r.Context(), producersPatience)
+		defer cancel()
+		out.TransactionalIDs = s.o.TransactionalIDs(ctx, t.ID(), sample.TransactionalProducerIDs)
+	}
+	return out
 }
 
 // trafficOf returns the traffic of some topics, which must be sorted by name, in the same order.

@@ -69,7 +69,11 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 			"no topic %.300q at metadata offset %d", name, v.Image.Provenance().Offset)
 	}
 	users, traffic := s.usersOf(r, v, []image.Topic{t}), s.trafficOf(r, v, []image.Topic{t}, wantsMeasures(r))
-	writeJSON(w, http.StatusOK, api.OneTopic{Topic: withUsers(convert.NewTopics(v), t, users, traffic[0]), Completeness: users.Completeness})
+	out := withUsers(convert.NewTopics(v), t, users, traffic[0])
+	if wantsProducers(r) {
+		out.Producers = s.producersOf(r, v, t, users.Batches)
+	}
+	writeJSON(w, http.StatusOK, api.OneTopic{Topic: out, Completeness: users.Completeness})
 	return nil
 }
 
@@ -143,7 +147,7 @@ func pageOfTopics(all *image.TopicsImage, p page, matches func(string) bool) (to
 func byName(a, b image.Topic) int { return cmp.Compare(a.Name(), b.Name()) }
 
 // usersOf collects, from all sidecars, the groups that subscribe to the given topics or have offsets in them, and the topics'
-// sizes if they are requested. The topics must be sorted by name.
+// sizes and batches if they are requested. The topics must be sorted by name.
 func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic) *api.SubscriptionList {
 	all := &api.SubscriptionList{
 		Topics: make(api.Subscriptions), OffsetsOnly: make(api.Subscriptions), Completeness: convert.Completeness(v, s.o.Now()),
@@ -158,6 +162,10 @@ func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic
 		q.Set("measure", "true")
 		q.Set("match", r.URL.Query().Get("match"))
 		all.Sizes, own.Sizes = make(api.LeaderSizes), s.ownSizes(r, v, topics, sizesPatience)
+	}
+	if wantsProducers(r) && first == last {
+		q.Set("producers", "true")
+		own.Batches = s.ownBatches(r, v, first, producersPatience)
 	}
 	asked := s.peers.get(r, v, "/v1/subscriptions", q, maxPageBytes)
 	parts := map[kafka.NodeID]*api.SubscriptionList{v.NodeID: own}
@@ -177,6 +185,7 @@ func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic
 		if all.Sizes != nil {
 			merge.LeaderSizes(all.Sizes, part.Sizes)
 		}
+		all.Batches = merge.BatchSamples(all.Batches, part.Batches)
 		if !roles.Superseded(broker) {
 			merge.Subscriptions(all.Topics, part.Topics)
 			merge.Subscriptions(all.OffsetsOnly, part.OffsetsOnly)
@@ -228,6 +237,9 @@ func (s *Server) subscriptions(w http.ResponseWriter, r *http.Request) error {
 		isWanted := func(name string) bool { return first <= name && name <= last && matches(name) }
 		topics, _ := pageOfTopics(v.Image.Topics(), page{limit: maxLimit}, isWanted)
 		own.Sizes = s.ownSizes(r, v, topics, peerSizesPatience)
+	}
+	if wantsProducers(r) {
+		own.Batches = s.ownBatches(r, v, first, peerBatchesPatience)
 	}
 	writeJSON(w, http.StatusOK, own)
 	return nil

@@ -61,7 +61,7 @@ var pure = []string{
 	"internal/diagnose/infer", "internal/diagnose/rootcause", "internal/diagnose/topic",
 	"internal/facts/authority", "internal/facts/clientfacts", "internal/facts/cohort", "internal/facts/connect",
 	"internal/facts/departure", "internal/facts/diskforecast", "internal/facts/isrshrink", "internal/facts/measure", "internal/facts/podfacts",
-	"internal/facts/storm", "internal/facts/subject", "internal/facts/throttle",
+	"internal/facts/signals", "internal/facts/storm", "internal/facts/subject", "internal/facts/throttle",
 	"internal/logs/logline",
 	"internal/platform/rowvalue", "internal/platform/sorting",
 	"internal/protocol/clients", "internal/protocol/consumerprotocol", "internal/protocol/sharerecord",

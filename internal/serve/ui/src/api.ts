@@ -87,6 +87,20 @@ export interface Baseline {
   topics: Array<TopicBaseline>;
 }
 
+export interface BatchSample {
+  partitions: number;
+  batches: number;
+  messages: number;
+  bytes: number;
+  oldest: string | null;
+  newest: string | null;
+  compression?: Record<string, number>;
+  producerIds?: Array<number>;
+  transactionalProducerIds?: Array<number>;
+  withoutIdempotence: number;
+  problem?: string;
+}
+
 export interface Broker {
   broker: number;
   rack: string | null;
@@ -945,6 +959,7 @@ export interface OneTopic {
   offsetsOnlyGroups?: Array<string>;
   traffic?: TopicTraffic;
   size?: TopicSize;
+  producers?: TopicProducers;
   changedAt: ChangedAt | null;
   missing: Array<Missing>;
   loading?: Array<Loading>;
@@ -1305,6 +1320,26 @@ export interface Share {
   deleting: Array<string>;
 }
 
+export interface Signal {
+  kind: string;
+  title: string;
+  unit: string;
+  value: number;
+  limit?: number;
+  usual: number | null;
+  others: number | null;
+  abnormalSince: string | null;
+  aboveOthers: boolean;
+  source?: string;
+  sourceValue?: number;
+  history: Array<SignalMinute>;
+}
+
+export interface SignalMinute {
+  start: string;
+  mean: number;
+}
+
 export interface SilentTopics {
   topics: Array<string>;
   isAll?: boolean;
@@ -1395,6 +1430,7 @@ export interface SubjectDiagnosis {
   subject: Subject;
   hosts?: Array<string>;
   traffic?: TopicTraffic;
+  signals?: Array<Signal>;
   diskHistory?: Array<DiskSpan>;
   trafficHistory?: TrafficHistory;
   answer: Answer;
@@ -1496,6 +1532,7 @@ export interface Topic {
   offsetsOnlyGroups?: Array<string>;
   traffic?: TopicTraffic;
   size?: TopicSize;
+  producers?: TopicProducers;
   changedAt: ChangedAt | null;
 }
 
@@ -1518,6 +1555,14 @@ export interface TopicList {
   notCurrent?: Array<NotCurrent>;
   polledMetadata?: Polled;
   next?: string;
+}
+
+export interface TopicProducers {
+  acls: string;
+  principals: Array<string>;
+  deniedPrincipals?: Array<string>;
+  sample?: BatchSample;
+  transactionalIds?: Array<string>;
 }
 
 export interface TopicSize {

@@ -1,0 +1,38 @@
+package api
+
+// Signal is one measured quantity of a broker. A higher value is always worse.
+type Signal struct {
+	// Kind is "diskLatency", "diskUtilization", "cpuThrottling", "connections", "inboundPackets" or "openFiles". Later releases may add
+	// kinds.
+	Kind string `json:"kind"`
+	// Title names the signal. Its wording may change.
+	Title string `json:"title"`
+	// Unit is "seconds", "ratio", "count" or "perSecond".
+	Unit string `json:"unit"`
+	// Value is the median of the last three measurements.
+	Value float64 `json:"value"`
+	// Limit is the value at which the broker runs out of the resource. It is absent if none is known.
+	Limit float64 `json:"limit,omitempty"`
+	// Usual is the median of the last hour of normal values, or null in the first minutes.
+	Usual *float64 `json:"usual"`
+	// Others is the median value of the other brokers, or null if none is measured.
+	Others *float64 `json:"others"`
+	// AbnormalSince is when the value rose far above [Signal.Usual]. It is null unless it still is.
+	AbnormalSince *Time `json:"abnormalSince"`
+	// AboveOthers is true if the value is far above [Signal.Others].
+	AboveOthers bool `json:"aboveOthers"`
+	// Source is the client address that contributes the most, or the log directory with the highest value. It may be absent.
+	Source string `json:"source,omitempty"`
+	// SourceValue is that address's part of the value.
+	SourceValue float64 `json:"sourceValue,omitempty"`
+	// History holds up to an hour of values, oldest first, as far as this instance has learned them since its start.
+	History []SignalMinute `json:"history"`
+}
+
+// SignalMinute is the mean of a signal in one minute.
+type SignalMinute struct {
+	// Start is the start of the minute.
+	Start Time `json:"start"`
+	// Mean is the mean of its measurements.
+	Mean float64 `json:"mean"`
+}

@@ -174,9 +174,11 @@ func TestPressure(t *testing.T) {
 		c.limit = 10_000
 		c.run(10*minute, constant(test.before))
 		p := c.run(6*minute, test.value).Pressure
-		got := map[bool]string{false: warning, true: urgent}[p.IsUrgent]
-		if p.Since == 0 {
-			got = calm
+		got := calm
+		if p.IsUrgent {
+			got = urgent
+		} else if p.Since != 0 {
+			got = warning
 		}
 		require.Equal(t, test.want, got, name)
 		require.Equal(t, got != calm, c.NearestLimit(1, c.now) == OpenFiles, name)

@@ -90,7 +90,7 @@ func TestMeter(t *testing.T) {
 }
 
 func TestFinishedReplicaCountsAsProgress(t *testing.T) {
-	a, b := partition{"orders", 0}, partition{"orders", 1}
+	a, b := partition{Topic: "orders", Number: 0}, partition{Topic: "orders", Number: 1}
 	var tr trend
 	tr.add(map[partition]position{a: {0, 50}, b: {0, 70}}, &selection{leaders: map[partition]kafka.NodeID{a: 1, b: 1}}, 1000)
 	lag := tr.add(map[partition]position{b: {0, 70}}, &selection{leaders: map[partition]kafka.NodeID{b: 1}}, 2000)

@@ -46,7 +46,7 @@ func writersText(t *display.Text, p *api.TopicProducers) string {
 	case p.ACLs == "none":
 		return "the topic has no ACLs"
 	case len(p.Principals) == 0:
-		return "no ACL allows writes"
+		return "no ACL allows writes; super users need none"
 	case len(p.DeniedPrincipals) > 0:
 		return someNames(t, p.Principals) + ", except " + someNames(t, p.DeniedPrincipals)
 	}

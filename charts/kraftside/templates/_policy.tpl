@@ -123,8 +123,8 @@ mutations:
         {{- end }}
         {{- if $followsBestEffort }}
         (variables.bestEffort ? ['requests/cpu', 'requests/memory', 'limits/cpu', 'limits/memory'].map(r, JSONPatch{op: "remove", path: variables.place + "/resources/" + r}) + [
-          {{- range $i, $e := fromYamlArray (include "kraftside.bestEffortEnv" $limits.memory) }}{{ if $i }}, {{ end }}JSONPatch{op: "add", path: variables.place + "/env/{{ $i }}", value: {{ include "kraftside.cel" (dict "value" $e) }}}{{ end -}}
-        ] : []) +
+          {{- $variable := first (fromYamlArray (include "kraftside.bestEffortEnv" $limits.memory)) -}}
+          JSONPatch{op: "add", path: variables.place + "/env/0", value: {{ include "kraftside.cel" (dict "value" $variable) }}}] : []) +
         {{- end }}
         (variables.sharesResources ? ['cpu', 'memory'].map(r, JSONPatch{op: "add", path: variables.place + "/resources/requests/" + r, value: "0"}) : [])
 {{- end -}}

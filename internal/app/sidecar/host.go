@@ -14,5 +14,5 @@ var _ = declare("the host check", afterAnswer, func(s *Sidecar, _ context.Contex
 	if s.node == kafka.NoNode || isSimulated || len(dirs) == 0 { // without its directories, the broker may be on another host
 		return nil
 	}
-	return (&hostwatch.Watcher{Node: s.node, Dirs: dirs, View: s.View, Readings: s.readings, Root: "/"}).Measurement()
+	return (&hostwatch.Watcher{Node: s.node, Dirs: dirs, View: s.View, Readings: s.readings}).Measurement()
 })

@@ -24,7 +24,7 @@ func (s *Sidecar) tailSource(id kafka.NodeID) batchheaders.Source {
 		return batchheaders.Disk{Reader: s.recentReader(id), Dirs: s.offsetsDirs()}
 	case s.config.Lag.FetchBatchHeaders:
 		return batchheaders.Fetcher{Reader: s.recentReader(id), Broker: backpressure.Broker(s.clients.queries, id)}
-	case id == s.node && (s.location.Dir != "" || len(s.config.Offsets.Dirs) > 0):
+	case id == s.node && len(s.localDirs()) > 0:
 		return batchheaders.Disk{Reader: logends.NewDir(s.offsetsDirs()), Dirs: s.offsetsDirs()}
 	}
 	return nil

@@ -67,12 +67,7 @@ func (Fetcher) ReadsPerRound() int { return 4 }
 
 // Headers implements Source.
 func (f Fetcher) Headers(ctx context.Context, p lag.Partition, from int64, take func(*recordbatch.Header) bool) error {
-	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.Number, from, MaxFetchBytes
-	req := kmsg.NewPtrFetchRequest()
-	req.MaxBytes = MaxFetchBytes
-	req.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	raw, err := f.Broker.Request(ctx, logends.FetchByName{FetchRequest: req})
+	raw, err := f.Broker.Request(ctx, logends.NewFetch(p, from, MaxFetchBytes))
 	resp, isFetch := raw.(*kmsg.FetchResponse)
 	if err != nil || !isFetch || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return err

@@ -18,6 +18,8 @@ import (
 )
 
 const (
+	// hostRoot is the directory that has proc and sys.
+	hostRoot = "/"
 	interval = 15 * time.Second
 	// The broker's process is sought in every round at first, and then every lookupInterval, because in a pod it is never found.
 	eagerLookups   = 20
@@ -32,8 +34,6 @@ type Watcher struct {
 	Dirs     []string
 	View     func() *pipeline.View
 	Readings *readings.Registry
-	// Root is the directory that has proc and sys.
-	Root string
 
 	volumes volumes
 	sockets sockets
@@ -55,7 +55,7 @@ func (w *Watcher) read(now time.Time) {
 	if w.process != nil && ofProcess == nil { // the broker has exited
 		w.process, w.failedLookups = nil, 0
 	}
-	values := slices.Concat(w.volumes.read(w.Root, now), w.sockets.read(listenersOf(w.View(), w.Node), now), ofProcess)
+	values := slices.Concat(w.volumes.read(hostRoot, now), w.sockets.read(listenersOf(w.View(), w.Node), now), ofProcess)
 	w.Readings.Update(w.Node, func(n *readings.Node) { n.Signals = &signals.Reading{At: now.UnixMilli(), Values: values} })
 }
 
@@ -64,7 +64,7 @@ func (w *Watcher) lookUp(now time.Time) {
 	isDue := w.failedLookups < eagerLookups || now.Sub(w.lookedUpAt) >= lookupInterval
 	if w.process == nil && isDue {
 		w.lookups.Start(struct{}{}, func() func() {
-			devices, found := findDevices(w.Dirs), findProcess(w.Root, w.Dirs)
+			devices, found := findDevices(w.Dirs), findProcess(hostRoot, w.Dirs)
 			return func() {
 				w.volumes.devices, w.process, w.lookedUpAt = devices, found, now
 				w.failedLookups++

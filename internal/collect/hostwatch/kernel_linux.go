@@ -28,7 +28,7 @@ const (
 )
 
 // eachSocket streams the TCP sockets of the network namespace, as ss does. It needs no privileges. The libraries for sock_diag return
-// all sockets at once, which would take 100 MB during a connection leak.
+// all sockets in one list, whose memory would be unbounded during a connection leak.
 func eachSocket(take func(socket)) error {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
 	if err != nil {

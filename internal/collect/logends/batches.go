@@ -126,12 +126,18 @@ type FetchByName struct{ *kmsg.FetchRequest }
 // MaxVersion implements kmsg.Request.
 func (FetchByName) MaxVersion() int16 { return 12 }
 
+// NewFetch returns a request for up to maxBytes of one partition, from an offset on.
+func NewFetch(p lag.Partition, offset int64, maxBytes int32) FetchByName {
+	req, partition := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
+	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.Number, offset, maxBytes
+	req.MaxBytes = maxBytes
+	req.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+	return FetchByName{req}
+}
+
 // fetchHeader requests a single byte, to which a broker responds with exactly one batch (KIP-74).
 func (b *Broker) fetchHeader(ctx context.Context, p lag.Partition, offset int64, inspect inspector) (*recordbatch.Header, load) {
-	req, partition := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
-	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.Number, offset, 1
-	req.MaxBytes, req.Topics = 1, []kmsg.FetchRequestTopic{{Topic: p.Topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	resp, load := askFor[*kmsg.FetchResponse](ctx, b, FetchByName{req})
+	resp, load := askFor[*kmsg.FetchResponse](ctx, b, NewFetch(p, offset, 1))
 	if resp == nil && load.isLate {
 		b.denied.addFor(lateDetailPause, kmsg.Fetch, p.Topic, errTooCostly)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -61,7 +62,8 @@ func (s *BatchSampler) Sample(ctx context.Context, v *pipeline.View, t image.Top
 // read samples the leaders in turn, so that a few partitions represent as many brokers as possible.
 func (s *BatchSampler) read(ctx context.Context, led map[kafka.NodeID][]replica) *api.BatchSample {
 	sample := &api.BatchSample{Compression: make(map[string]int)}
-	leaders := firstLeaders(led)
+	leaders := slices.Sorted(maps.Keys(led))
+	leaders = leaders[:min(len(leaders), maxDescribedPartitions)]
 	for _, id := range leaders {
 		err := errNoHeaders
 		if source := s.Source(id); source != nil {
@@ -77,14 +79,6 @@ func (s *BatchSampler) read(ctx context.Context, led map[kafka.NodeID][]replica)
 	slices.Sort(sample.ProducerIDs)
 	slices.Sort(sample.TransactionalProducerIDs)
 	return sample
-}
-
-func firstLeaders(led map[kafka.NodeID][]replica) (ids []kafka.NodeID) {
-	for id := range led {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	return ids[:min(len(ids), maxDescribedPartitions)]
 }
 
 // sampleLeader adds up to limit of a leader's partitions that have messages.

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// factor is how many times its usual value, or that of the other brokers, a signal must reach to be abnormal.
+	// factor is how many times its usual value, or the other brokers' value, a signal must reach to be abnormal.
 	factor = 4
 	// smoothing is the number of measurements whose median is judged, so that no single one counts.
 	smoothing = 3

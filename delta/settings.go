@@ -108,7 +108,7 @@ func (d *Delta) setting(key image.PartKey) (c Change, ok bool) {
 	}
 	if quota, ok := key.Quota(); ok {
 		return Change{
-			Kind: QuotaChanged, Resource: entityText(quota.Entity), Name: quota.Key,
+			Kind: QuotaChanged, Resource: EntityText(quota.Entity), Name: quota.Key,
 			Old: limitText(d.base, &quota), New: limitText(d.next, &quota),
 		}, true
 	}
@@ -179,7 +179,7 @@ func (d *Delta) config(key *image.Config) Change {
 
 // OfQuota reports whether the change set or removed quota q.
 func (c *Change) OfQuota(q *image.ClientQuota) bool {
-	return c.Kind == QuotaChanged && c.Name == q.Key && c.Resource == entityText(q.Entity)
+	return c.Kind == QuotaChanged && c.Name == q.Key && c.Resource == EntityText(q.Entity)
 }
 
 // OfBrokerConfig reports whether the change concerns the dynamic config of broker id, or the default for all brokers.
@@ -187,7 +187,8 @@ func (c *Change) OfBrokerConfig(id kafka.NodeID) bool {
 	return c.Kind == ConfigChanged && (c.Resource == "default broker" || c.Resource == fmt.Sprint("broker ", id))
 }
 
-func entityText(entity []image.QuotaEntity) string {
+// EntityText names the entity of a quota, as [Change.Resource] does.
+func EntityText(entity []image.QuotaEntity) string {
 	var parts []string
 	for _, e := range entity {
 		if e.Name == nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/facts/baseline"
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/platform/rowvalue"
 )
 
@@ -151,6 +152,7 @@ func (s *state) remember(force bool) {
 			s.saveBaseline(group)
 		}
 		s.Traffic.Save(force, s.now.UnixMilli(), s.saveRow)
+		s.Readings.WithSignals(func(b *signals.Board) { b.Save(force, s.now.UnixMilli(), s.saveRow) })
 	}
 	s.incidents.Save(endsCycle, s.saveRow)
 }
@@ -198,7 +200,9 @@ func (s *state) restoreMemory(model map[string][]byte) {
 		if group, isBaseline := strings.CutPrefix(key, baselineModel); isBaseline && !s.learner.Restore(group, row) {
 			s.Store.Model(key, nil)
 		}
-		if !s.Traffic.Restore(key, row) {
+		isValid := s.Traffic.Restore(key, row)
+		s.Readings.WithSignals(func(b *signals.Board) { isValid = b.Restore(key, row) && isValid })
+		if !isValid {
 			s.Store.Model(key, nil)
 		}
 		s.incidents.Restore(key, row)
@@ -224,6 +228,14 @@ func (s *state) memoryRows(yield func(string, []byte) bool) bool {
 	}
 	more := len(s.learner.since) == 0 || yield(learnedModel, rowvalue.Encode(s.learner.since))
 	s.lagArchive.Save(true, func(name string, row []byte) { more = more && yield(name, row) })
-	s.Traffic.Save(true, s.now.UnixMilli(), func(name string, row []byte) { more = more && (row == nil || yield(name, row)) })
+	yieldKept := func(name string, row []byte) { more = more && (row == nil || yield(name, row)) }
+	s.Traffic.Save(true, s.now.UnixMilli(), yieldKept)
+	rows := make(map[string][]byte) // yield may write to the disk, which must not block the readings
+	s.Readings.WithSignals(func(b *signals.Board) {
+		b.Save(true, s.now.UnixMilli(), func(name string, row []byte) { rows[name] = row })
+	})
+	for name, row := range rows {
+		yieldKept(name, row)
+	}
 	return more
 }

@@ -62,20 +62,34 @@ func (r *reading) disk(d *readings.Disk, now int64, labels ...string) {
 }
 
 var signalMetrics = map[signals.Kind]string{
-	signals.DiskLatency:     "kraftside.broker.disk.latency",
-	signals.DiskUtilization: "kraftside.broker.disk.busy_ratio",
-	signals.CPUThrottling:   "kraftside.broker.cpu.throttled_ratio",
-	signals.Connections:     "kraftside.broker.connections",
-	signals.InboundPackets:  "kraftside.broker.inbound_packet_rate",
-	signals.OpenFiles:       "kraftside.broker.open_files",
+	signals.ResponseTime:      "kraftside.broker.response_time",
+	signals.LocalResponseTime: "kraftside.broker.local_response_time",
+	signals.ReplicationDelay:  "kraftside.broker.replication_delay",
+	signals.FollowerLag:       "kraftside.broker.follower_lag",
+	signals.WrittenBytes:      "kraftside.broker.written_byte_rate",
+	signals.WrittenBatches:    "kraftside.broker.written_batch_rate",
+	signals.BatchSize:         "kraftside.broker.batch_size",
+	signals.NewProducers:      "kraftside.broker.new_producer_rate",
+	signals.BatchAge:          "kraftside.broker.batch_age",
+	signals.DiskLatency:       "kraftside.broker.disk.latency",
+	signals.DiskUtilization:   "kraftside.broker.disk.busy_ratio",
+	signals.CPUThrottling:     "kraftside.broker.cpu.throttled_ratio",
+	signals.Connections:       "kraftside.broker.connections",
+	signals.InboundPackets:    "kraftside.broker.inbound_packet_rate",
+	signals.OpenFiles:         "kraftside.broker.open_files",
 }
 
-// signals records the signals of the local broker. Its peers report their own.
+// signals records the signals of the brokers that this process is responsible for. Its peers report their own.
 func (r *reading) signals(v *pipeline.View) {
-	for _, s := range v.Readings.Signals(v.NodeID, r.meter.o.Now().UnixMilli()) {
-		r.set(signalMetrics[s.Kind], s.Level.Value, "broker", nodeText(v.NodeID))
-		if s.Level.Limit > 0 {
-			r.set(signalMetrics[s.Kind]+".limit", s.Level.Limit, "broker", nodeText(v.NodeID))
+	for b := range v.Image.Cluster().Brokers() {
+		if v.Scope != pipeline.All && b.ID != v.NodeID {
+			continue
+		}
+		for _, s := range v.Readings.Signals(subject.OfBroker(b.ID), r.meter.o.Now().UnixMilli()) {
+			r.set(signalMetrics[s.Kind], s.Level.Value, "broker", nodeText(b.ID))
+			if s.Level.Limit > 0 {
+				r.set(signalMetrics[s.Kind]+".limit", s.Level.Limit, "broker", nodeText(b.ID))
+			}
 		}
 	}
 }

@@ -26,13 +26,24 @@ func fillingMeter(t *testing.T, cluster string) *Meter {
 	disks := &readings.Disks{At: now, Dirs: []readings.Disk{{
 		Dir: "/data", Total: 1000, Available: 100, Inodes: 400, FreeInodes: 300, Filling: &readings.Filling{IsUrgent: true, FullAt: now + 90_000},
 	}}}
-	reading := &signals.Reading{At: now, Values: []signals.Value{
+	host := signals.Reading{At: now, Values: []signals.Value{
 		{Kind: signals.DiskLatency, Value: 0.002}, {Kind: signals.DiskUtilization, Value: 0.5}, {Kind: signals.CPUThrottling, Value: 0.125},
 		{Kind: signals.Connections, Value: 40, Limit: 500}, {Kind: signals.InboundPackets, Value: 900},
 		{Kind: signals.OpenFiles, Value: 300, Limit: 1024},
 	}}
-	registry.Update(1, func(n *readings.Node) { n.Disks, n.Signals = disks, reading })
-	registry.Learn([]readings.Report{{Observer: 2, Nodes: []readings.Node{{ID: 2, Disks: disks, Signals: reading}}}}, now)
+	probed := signals.Reading{Origin: signals.Protocol, At: now, Values: []signals.Value{
+		{Kind: signals.ResponseTime, Value: 0.004}, {Kind: signals.LocalResponseTime, Value: 0.001}, {Kind: signals.ReplicationDelay, Value: 0.03},
+	}}
+	batches := signals.Reading{Origin: signals.Batches, At: now, Values: []signals.Value{
+		{Kind: signals.WrittenBytes, Value: 8000}, {Kind: signals.WrittenBatches, Value: 20}, {Kind: signals.BatchSize, Value: 400},
+		{Kind: signals.NewProducers, Value: 0.5}, {Kind: signals.BatchAge, Value: 0.25},
+	}}
+	all := []signals.Reading{host, probed, batches}
+	registry.Learn([]readings.Report{{Observer: 2, Nodes: []readings.Node{{ID: 2, Disks: disks, Signals: all}}}}, now)
+	registry.Update(1, func(n *readings.Node) { n.Disks = disks })
+	for _, reading := range all {
+		registry.Publish(1, reading)
+	}
 	m, _ := newMeter(t, func(o *Options) { o.ClusterName, o.View, o.Now = cluster, c.View, c.Now })
 	return m
 }
@@ -40,14 +51,23 @@ func fillingMeter(t *testing.T, cluster string) *Meter {
 func TestBrokerSamples(t *testing.T) {
 	text, _ := scrape(t, fillingMeter(t, ""), "")
 	require.Equal(t, []string{
+		`kraftside_broker_batch_age_seconds{broker="1"} 0.25`,
+		`kraftside_broker_batch_size_bytes{broker="1"} 400`,
 		`kraftside_broker_connections{broker="1"} 40`,
 		`kraftside_broker_connections_limit{broker="1"} 500`,
 		`kraftside_broker_cpu_throttled_ratio{broker="1"} 0.125`,
 		`kraftside_broker_disk_busy_ratio{broker="1"} 0.5`,
 		`kraftside_broker_disk_latency_seconds{broker="1"} 0.002`,
+		`kraftside_broker_follower_lag_seconds{broker="1"} 0`,
 		`kraftside_broker_inbound_packet_rate{broker="1"} 900`,
+		`kraftside_broker_local_response_time_seconds{broker="1"} 0.001`,
+		`kraftside_broker_new_producer_rate{broker="1"} 0.5`,
 		`kraftside_broker_open_files{broker="1"} 300`,
 		`kraftside_broker_open_files_limit{broker="1"} 1024`,
+		`kraftside_broker_replication_delay_seconds{broker="1"} 0.03`,
+		`kraftside_broker_response_time_seconds{broker="1"} 0.004`,
+		`kraftside_broker_written_batch_rate{broker="1"} 20`,
+		`kraftside_broker_written_byte_rate{broker="1"} 8000`,
 		`kraftside_cluster_finding{broker="1",kind="diskFilling",severity="critical"} 1`,
 		`kraftside_cluster_finding{broker="2",kind="diskFilling",severity="critical"} 1`,
 		`kraftside_disk_available_bytes{broker="1",dir="/data"} 100`,

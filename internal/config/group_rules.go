@@ -21,7 +21,7 @@ import (
 // ruleKind holds what differs between the rules for groups, topics and brokers.
 type ruleKind struct {
 	section string
-	// objectiveKey is the key of the objective, and objective returns its field. Brokers have neither an objective nor labels.
+	// objectiveKey is the key of the objective, and objective returns its field. Brokers have no labels.
 	objectiveKey string
 	objective    func(*grouprules.Rule) **time.Duration
 	// reservedLabel is reserved in addition to reservedLabels. Released group rules may have a label named topic.
@@ -31,23 +31,18 @@ type ruleKind struct {
 var (
 	groupRules  = &ruleKind{"groups", "max-lag", func(r *grouprules.Rule) **time.Duration { return &r.MaxLag }, ""}
 	topicRules  = &ruleKind{"topics", "max-silence", func(r *grouprules.Rule) **time.Duration { return &r.MaxSilence }, "topic"}
-	brokerRules = &ruleKind{section: "brokers"}
+	brokerRules = &ruleKind{"brokers", "max-write-delay", func(r *grouprules.Rule) **time.Duration { return &r.MaxWriteDelay }, ""}
 )
 
 func (k *ruleKind) keys() []string {
 	if k == brokerRules {
-		return []string{"match", "ignore", "until"}
+		return []string{"match", k.objectiveKey, "ignore", "until"}
 	}
 	return []string{"match", "labels", k.objectiveKey, "ignore", "until"}
 }
 
 // objectiveOf returns nil if a rule sets no objective.
-func (k *ruleKind) objectiveOf(r *grouprules.Rule) *time.Duration {
-	if k.objective == nil {
-		return nil
-	}
-	return *k.objective(r)
-}
+func (k *ruleKind) objectiveOf(r *grouprules.Rule) *time.Duration { return *k.objective(r) }
 
 func (k *ruleKind) settingKey() string { return k.section + ".rules" }
 
@@ -223,7 +218,7 @@ func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
 		p.fail(n, "match is required; use .* to match all %s", p.kind.section)
 	case !r.Until.IsZero() && r.Ignore == nil:
 		p.fail(n, "until only ends ignore; add ignore: true")
-	case p.kind == brokerRules && (r.Ignore == nil || *r.Ignore && r.Until.IsZero()):
+	case p.kind == brokerRules && (r.Ignore == nil && r.MaxWriteDelay == nil || r.Ignore != nil && *r.Ignore && r.Until.IsZero()):
 		p.fail(n, "a broker can only be ignored for a limited time; set ignore: true and until")
 	case len(r.Labels) == 0 && p.kind.objectiveOf(&r) == nil && r.Ignore == nil:
 		p.fail(n, "the rule has no effect; set labels, %s or ignore", p.kind.objectiveKey)

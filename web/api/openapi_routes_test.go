@@ -212,6 +212,7 @@ func routes(s *schemas) []route {
 			parameters: parameters{
 				brokerParameter, stringParameter("topic", "Select this topic."), clusterParameter,
 				queryParameter("detail", openapi3.NewBoolSchema().WithDefault(false), "Include `diskHistory` or `trafficHistory`."),
+				timeParameter("signalsAt", "Return the signals' means in the minute of this time. The diagnosis is still the present one."),
 				localParameter,
 			},
 			failures: map[int]string{400: badParameter, 404: "`notFound`: the broker is not registered, or the topic does not exist."},

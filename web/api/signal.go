@@ -1,15 +1,16 @@
 package api
 
-// Signal is one measured quantity of a broker. A higher value is always worse.
+// Signal is one measured quantity of a broker or a topic. A higher value is always worse.
 type Signal struct {
-	// Kind is "diskLatency", "diskUtilization", "cpuThrottling", "connections", "inboundPackets" or "openFiles". Later releases may add
-	// kinds.
+	// Kind is "responseTime", "localResponseTime", "replicationDelay", "followerLag", "diskLatency", "diskUtilization", "cpuThrottling",
+	// "connections", "inboundPackets", "openFiles", "writtenBytes", "writtenBatches", "batchSize", "newProducers" or "batchAge". Later
+	// releases may add kinds.
 	Kind string `json:"kind"`
 	// Title names the signal. Its wording may change.
 	Title string `json:"title"`
-	// Unit is "seconds", "ratio", "count" or "perSecond".
+	// Unit is "seconds", "ratio", "count", "perSecond", "bytes" or "bytesPerSecond".
 	Unit string `json:"unit"`
-	// Value is the median of the last three measurements.
+	// Value is the median of the last 45 s. While a delay is abnormal, only its high measurements count.
 	Value float64 `json:"value"`
 	// Limit is the value at which the broker runs out of the resource. It is absent if none is known.
 	Limit float64 `json:"limit,omitempty"`
@@ -21,11 +22,11 @@ type Signal struct {
 	AbnormalSince *Time `json:"abnormalSince"`
 	// AboveOthers is true if the value is far above [Signal.Others].
 	AboveOthers bool `json:"aboveOthers"`
-	// Source is the client address that contributes the most, or the log directory with the highest value. It may be absent.
+	// Source is the client address or the topic that contributes the most, or the log directory with the highest value. It may be absent.
 	Source string `json:"source,omitempty"`
-	// SourceValue is that address's part of the value.
+	// SourceValue is that source's part of the value.
 	SourceValue float64 `json:"sourceValue,omitempty"`
-	// History holds up to an hour of values, oldest first, as far as this instance has learned them since its start.
+	// History holds up to an hour of values, oldest first.
 	History []SignalMinute `json:"history"`
 }
 

@@ -37,7 +37,7 @@ type SubjectDiagnosis struct {
 	Hosts []string `json:"hosts,omitempty"`
 	// Traffic is as in [Topic]. It is absent for other subjects.
 	Traffic *TopicTraffic `json:"traffic,omitempty"`
-	// Signals lists the signals of a broker that its sidecar has measured in the last 90 s.
+	// Signals lists the signals of a broker or a topic that were measured in the last 90 s, or at `signalsAt`.
 	Signals []Signal `json:"signals,omitempty"`
 	// DiskHistory holds up to 6 hours of a broker's disk usage, oldest first, as far as this instance has learned it since its start.
 	// It is present only on request.

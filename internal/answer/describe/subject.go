@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/document"
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -18,6 +19,9 @@ func AffectedGroups(a *api.AffectedGroups) string {
 	}
 	return wording.AffectedGroups(a.Groups, a.More)
 }
+
+// quotingSignals lists the findings whose evidence already has the high signals.
+var quotingSignals = []string{"writesSlow", "writesDelayed"}
 
 // SetAnswer selects the answer from the diagnosis and the incidents, and lays it out, for a reader with the given clock.
 func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
@@ -38,7 +42,10 @@ func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
 	default:
 		a, earlier = calmAnswer(d, date), withoutSettling(&d.Diagnosis, earlier)
 	}
-	a.Also = append(a.Also, abnormalSignals(d.Signals, clock)...)
+	if lead == nil || !slices.Contains(quotingSignals, lead.Kind) {
+		high := signals.DescribeHigh(d.Signals, clock.Now.UnixMilli())
+		a.Also = append(a.Also, high[:min(len(high), maxAlso)]...)
+	}
 	if cause := explainedByOthers(lead); cause != "" {
 		a.Also = append(a.Also, cause)
 	}
@@ -74,8 +81,8 @@ func summarize(all []api.Finding, date shortanswer.Dating) (sentences []string) 
 	return sentences
 }
 
-// calmAnswer returns the answer for a subject without a problem. It is never "ok", because no check measures whether writes are slow
-// or fail.
+// calmAnswer returns the answer for a subject without a problem. It is never "ok", because no check sees the writes that a broker
+// rejects, or that never arrive.
 func calmAnswer(d *api.SubjectDiagnosis, date shortanswer.Dating) api.Answer {
 	id, remarks := subject.FromAPI(&d.Subject), slices.Concat(reservations(&d.Diagnosis, date), summarize(d.Diagnosis.Findings, date))
 	a := api.Answer{State: api.NoProblemSeen, What: describeHealthy(id), Also: remarks}

@@ -9,10 +9,14 @@ import (
 )
 
 var _ = declare("the host check", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
-	isSimulated := s.config.Network != nil || s.config.Volumes != nil
-	dirs := s.localDirs()
-	if s.node == kafka.NoNode || isSimulated || len(dirs) == 0 { // without its directories, the broker may be on another host
+	if !s.isOnBrokersHost() {
 		return nil
 	}
-	return (&hostwatch.Watcher{Node: s.node, Dirs: dirs, View: s.View, Readings: s.readings}).Measurement()
+	return (&hostwatch.Watcher{Node: s.node, Dirs: s.localDirs(), View: s.View, Readings: s.readings}).Measurement()
 })
+
+// isOnBrokersHost reports false without the broker's directories, because the broker may then be on another host.
+func (s *Sidecar) isOnBrokersHost() bool {
+	isSimulated := s.config.Network != nil || s.config.Volumes != nil
+	return s.node != kafka.NoNode && !isSimulated && len(s.localDirs()) > 0
+}

@@ -59,7 +59,8 @@ On Kubernetes, --pods finds the group's workload, and adds its crashes, probes, 
 With --broker, it adds the restarts, OOM kills and last exception of that broker's pod.
 
 With --at, it describes that time, and lists the incidents and rebalances within 15 minutes of it. With --until, it describes
-the period that ends then. An incident is always listed as a whole, so its figures may be from another time.
+the period that ends then. An incident is always listed as a whole, so its figures may be from another time. For a broker or a
+topic, --at shows its incidents, and its signals if that time is within the last 6 hours.
 
 With --all, it explains the rebalances of all groups, and combines those caused by the same metadata change. Text output
 then shows 10 changes with 20 rebalances each; -o wide shows all of them. Other rebalances are counted by kind of cause,
@@ -116,7 +117,7 @@ or as unsettled until the metadata log has been read far enough.
 func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, args []string) (err error) {
 	var other subject.ID
 	if f.subject.isGiven(c) {
-		groupFlags := []string{"all", "last", "epoch", "since", "until", "at", "workload", "client-log"}
+		groupFlags := []string{"all", "last", "epoch", "since", "until", "workload", "client-log"}
 		if !c.Flags().Changed("broker") {
 			groupFlags = append(groupFlags, "pods", "broker-log")
 		}
@@ -191,6 +192,9 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 
 // explainOther returns the answer about a subject that is not a group, with a broker's pod and log if they are requested.
 func (f *explainFlags) explainOther(ctx context.Context, c *cobra.Command, out *display.Output, a *openSource, id subject.ID) (answer.Answer, error) {
+	if f.isPast() {
+		return f.explainPastSubject(ctx, out, a, id)
+	}
 	e, err := explainSubject(ctx, out, a, id)
 	if err == nil && f.pods.isOn {
 		err = f.pods.addBrokerPod(ctx, e, a.clock(out))
@@ -213,9 +217,11 @@ func (f *explainFlags) check(c *cobra.Command, out *display.Output, files bool) 
 	case f.isPast() && (f.watch || given("epoch") || given("last")):
 		return cli.Errorf(cli.BadUsage, "explain: --at and --until cannot be combined with -w, --last or --epoch")
 	case f.all && given("at"):
-		return cli.Errorf(cli.BadUsage, "explain: --at applies to a single group; with --all, use --since and --until")
+		return cli.Errorf(cli.BadUsage, "explain: --at applies to a single subject; with --all, use --since and --until")
 	case f.all && given("broker-log"):
 		return cli.Errorf(cli.BadUsage, "explain: --broker-log applies to a single group, and cannot be combined with --all")
+	case given("broker") && given("at") && (given("broker-log") || f.pods.isOn):
+		return cli.Errorf(cli.BadUsage, "explain: a broker's --broker-log and --pods describe the present, so they cannot be combined with --at")
 	case given("broker") && given("broker-log") && f.watch:
 		return cli.Errorf(cli.BadUsage, "explain: a broker's --broker-log is read once, so it cannot be combined with -w")
 	case given("client-log") && (f.all || f.watch):

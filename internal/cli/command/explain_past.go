@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/cli/ask"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -60,6 +61,22 @@ func (f *explainFlags) explainPast(ctx context.Context, out *display.Output, a *
 		return nil, err
 	}
 	return e, a.addCoverage(ctx, &e.Scope, since, group, false)
+}
+
+// explainPastSubject describes a broker, a topic or the cluster at the time of --at.
+func (f *explainFlags) explainPastSubject(ctx context.Context, out *display.Output, a *openSource, id subject.ID) (answer.Answer, error) {
+	if err := f.anchor(a, out); err != nil {
+		return nil, err
+	}
+	at := f.past(a.now(out)).At
+	d, err := a.Diagnosis(ctx, id, at)
+	if err != nil {
+		return nil, err
+	}
+	isFar := func(i api.Incident) bool { return !i.Overlaps(apiTime(at.Add(-nearby)), apiTime(at.Add(nearby))) }
+	return &answer.PastSubject{
+		Subject: d.Subject, At: apiTime(at), Incidents: slices.DeleteFunc(d.Incidents, isFar), Signals: d.Signals, Scope: a.scope(&d.Completeness),
+	}, nil
 }
 
 // apiTime converts a time. The zero time becomes 0.

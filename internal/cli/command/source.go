@@ -50,7 +50,7 @@ type querier interface {
 	Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Completeness, error)
 	Topic(ctx context.Context, name string) (*api.OneTopic, error)
 	BrokerIDs(ctx context.Context) ([]kafka.NodeID, error)
-	Diagnosis(ctx context.Context, id subject.ID) (*api.SubjectDiagnosis, error)
+	Diagnosis(ctx context.Context, id subject.ID, signalsAt time.Time) (*api.SubjectDiagnosis, error)
 	Lag(ctx context.Context, which ask.Past) ([]api.LagSpan, error)
 	Rates(ctx context.Context, group string) ([]api.RateSpan, error)
 	Report(ctx context.Context, which ask.Past) (*api.Report, error)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -71,7 +72,7 @@ func (f *subjectFlags) selected(c *cobra.Command, args []string, groupFlags ...s
 
 // explainSubject returns the answer about a broker, a topic or the cluster.
 func explainSubject(ctx context.Context, out *display.Output, a *openSource, id subject.ID) (*answer.SubjectExplanation, error) {
-	d, err := a.Diagnosis(ctx, id)
+	d, err := a.Diagnosis(ctx, id, time.Time{})
 	if id.Kind == subject.Topic {
 		err = a.suggest(ctx, err, topicNames, id.Name)
 	}

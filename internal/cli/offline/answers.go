@@ -107,11 +107,11 @@ func (f *Files) BrokerIDs(ctx context.Context) ([]kafka.NodeID, error) {
 }
 
 // Diagnosis returns the diagnosis of a broker, a topic or the cluster.
-func (f *Files) Diagnosis(ctx context.Context, id subject.ID) (*api.SubjectDiagnosis, error) {
+func (f *Files) Diagnosis(ctx context.Context, id subject.ID, signalsAt time.Time) (*api.SubjectDiagnosis, error) {
 	if f.noMetadata != nil {
 		return nil, f.noMetadata
 	}
-	return f.client.Diagnosis(ctx, id)
+	return f.client.Diagnosis(ctx, id, signalsAt)
 }
 
 // Status returns the cluster status according to the files. Readiness does not apply to files, so it is always true.

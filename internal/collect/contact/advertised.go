@@ -1,12 +1,11 @@
 package contact
 
 import (
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -40,14 +39,9 @@ func parseAdvertised(listeners, protocols string) (all []image.EndPoint) {
 		name, protocol, _ := strings.Cut(entry, ":")
 		protocolOf[strings.TrimSpace(name)] = strings.TrimSpace(protocol)
 	}
-	for entry := range strings.SplitSeq(listeners, ",") {
-		name, address, _ := strings.Cut(strings.TrimSpace(entry), "://")
-		name = strings.ToUpper(name)
-		host, portText, _ := net.SplitHostPort(address) // both are empty after an error
-		port, err := strconv.ParseUint(portText, 10, 16)
-		protocol := slices.Index(securityProtocols, protocolOf[name])
-		if err == nil && host != "" && protocol >= 0 {
-			all = append(all, image.EndPoint{Name: name, Host: host, Port: uint16(port), SecurityProtocol: int16(protocol)})
+	for _, l := range brokerconfig.ParseListeners(listeners) {
+		if protocol := slices.Index(securityProtocols, protocolOf[l.Name]); l.Host != "" && protocol >= 0 {
+			all = append(all, image.EndPoint{Name: l.Name, Host: l.Host, Port: l.Port, SecurityProtocol: int16(protocol)})
 		}
 	}
 	return all

@@ -56,7 +56,7 @@ func (w *Watcher) read(now time.Time) {
 		w.process, w.failedLookups = nil, 0
 	}
 	values := slices.Concat(w.volumes.read(hostRoot, now), w.sockets.read(listenersOf(w.View(), w.Node), now), ofProcess)
-	w.Readings.Update(w.Node, func(n *readings.Node) { n.Signals = &signals.Reading{At: now.UnixMilli(), Values: values} })
+	w.Readings.Publish(w.Node, signals.Reading{Origin: signals.Host, At: now.UnixMilli(), Values: values})
 }
 
 // lookUp finds the directories' devices and the broker's process. It runs in the background, because a volume may hang.

@@ -2,12 +2,12 @@ package hostwatch
 
 import (
 	"math"
-	"net"
 	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -47,18 +47,15 @@ func listenersOf(v *pipeline.View, id kafka.NodeID) (l listeners) {
 // parseListeners omits the listeners with some names. On a combined node, the controller counts its connections separately.
 func parseListeners(setting, omitted string) (bound []netip.AddrPort) {
 	omittedNames := strings.FieldsFunc(strings.ToUpper(omitted), func(r rune) bool { return r == ',' || r == ' ' })
-	for entry := range strings.SplitSeq(setting, ",") {
-		name, address, _ := strings.Cut(strings.TrimSpace(entry), "://")
-		host, portText, _ := net.SplitHostPort(address) // both are empty after an error
-		port, err := strconv.ParseUint(portText, 10, 16)
-		if err != nil || slices.Contains(omittedNames, strings.ToUpper(name)) {
+	for _, l := range brokerconfig.ParseListeners(setting) {
+		if slices.Contains(omittedNames, l.Name) {
 			continue
 		}
-		ip, _ := netip.ParseAddr(host) // a host name yields an invalid address
+		ip, _ := netip.ParseAddr(l.Host) // a host name yields an invalid address
 		if ip.IsUnspecified() {
 			ip = netip.Addr{}
 		}
-		bound = append(bound, netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(port)))
+		bound = append(bound, netip.AddrPortFrom(ip.Unmap().WithZone(""), l.Port))
 	}
 	return bound
 }

@@ -38,6 +38,7 @@ type Rule struct {
 	Match              *regexp.Regexp // never nil; unanchored, except for a broker's ID
 	Labels             map[string]string
 	MaxLag, MaxSilence *time.Duration
+	MaxWriteDelay      *time.Duration
 	Ignore             *bool
 	// Until is when Ignore stops applying, or zero if it has no end. A List does not know the time: see InEffect.
 	Until time.Time
@@ -91,16 +92,22 @@ func NewForAll(groups, topics, brokers []Rule) *List {
 
 // IgnoresBroker reports whether the first rule that matches all of a broker's ID, and sets Ignore, ignores that broker.
 func (l *List) IgnoresBroker(id kafka.NodeID) bool {
-	if l == nil {
-		return false
-	}
+	return brokerSetting(l, id, func(r *Rule) *bool { return r.Ignore })
+}
+
+// MaxWriteDelay returns the longest acceptable time for which a broker holds up writes, or 0 if it has no such objective.
+func (l *List) MaxWriteDelay(id kafka.NodeID) time.Duration {
+	return brokerSetting(l, id, func(r *Rule) *time.Duration { return r.MaxWriteDelay })
+}
+
+func brokerSetting[T any](l *List, id kafka.NodeID, field func(*Rule) *T) (unset T) {
 	text := strconv.Itoa(int(id))
-	for _, r := range l.brokers {
-		if r.Ignore != nil && r.Match.FindString(text) == text {
-			return *r.Ignore
+	for i := 0; l != nil && i < len(l.brokers); i++ {
+		if r := &l.brokers[i]; field(r) != nil && r.Match.FindString(text) == text {
+			return *field(r)
 		}
 	}
-	return false
+	return unset
 }
 
 // Ignoring yields the rules that ignore something, each with the kind of its subjects: "broker", "topic" or "group".

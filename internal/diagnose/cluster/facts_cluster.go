@@ -34,7 +34,8 @@ type State struct {
 	replication *replicationFacts
 	// lostReplicas is computed on demand: see diagnosis.lostReplicas.
 	lostReplicas map[kafka.NodeID]*lostReplicas
-	sight        *sight // see diagnosis.sight
+	sight        *sight                   // see diagnosis.sight
+	holdups      map[kafka.NodeID]*holdup // see diagnosis.holdups
 }
 
 // Stop is the outage of a broker that is down now.

@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/health"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -35,7 +36,7 @@ func (d *diagnosis) checkBrokerDown() {
 	f := engine.Finding{Severity: severityOfOutage(&outage), Since: stop.Latest, SinceIsBound: !stop.IsExact,
 		Clause:        d.Subject.String() + " is down",
 		NumPartitions: outage.UnderMinISR.Count,
-		ImpactDetail:  d.describeSingleReplica(&outage)}
+		ImpactDetail:  engine.JoinSentences(d.describeSingleReplica(&outage), d.describeSilence(stop))}
 	if stop.wasFailure() {
 		f.Pending = engine.OutagePending
 	}
@@ -55,6 +56,17 @@ func (d *diagnosis) checkBrokerDown() {
 		Impact:  cmp.Or(describeEffects(&outage), noneUnavailable),
 		Remedy:  engine.JoinSentences(cmp.Or(describeRecovery(&outage), start), checkBeforeRestart),
 	})
+}
+
+// describeSilence returns a sentence about the time between a broker's failure and its fencing, if the probes have seen that.
+func (d *diagnosis) describeSilence(stop Stop) string {
+	for _, n := range d.cluster.Readings[d.broker()] {
+		silence := stop.Earliest - n.SilentSince
+		if silence >= second && silence <= engine.FencingDelay && stop.wasFailure() && !d.cluster.isCutOff(d.broker()) {
+			return "The partitions that it led took no writes for at least " + humanize.Millis(silence/second*second) + " before it was fenced."
+		}
+	}
+	return ""
 }
 
 // isEffectOf reports whether the brokers of an outage account for all that another finding about the cluster reports.

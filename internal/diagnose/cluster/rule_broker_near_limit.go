@@ -38,15 +38,12 @@ type limitUsage struct {
 }
 
 func (d *diagnosis) limitUsage(nearest signals.Kind) (u limitUsage) {
-	all := d.View.Readings.Signals(d.broker(), d.Now)
-	for i := range all {
-		s := &all[i]
-		if s.Kind == signals.Connections {
-			u.connections = &s.Level
-		}
-		if s.Kind == nearest && s.Pressure.Since != 0 { // a new reading may have arrived
-			u.Status = s
-		}
+	all := d.View.Readings.Signals(d.Subject, d.Now)
+	if s := all.Of(signals.Connections); s != nil {
+		u.connections = &s.Level
+	}
+	if s := all.Of(nearest); s != nil && s.Pressure.Since != 0 { // a new reading may have arrived
+		u.Status = s
 	}
 	return u
 }

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/test/harness/clustertest"
@@ -20,12 +19,12 @@ func TestBrokerNearLimit(t *testing.T) {
 		return func(c *clustertest.Cluster) {
 			for left := clustertest.UntilChecked; left >= 0; left -= 15 * time.Second {
 				at, leaked := c.Now().Add(clustertest.UntilChecked-u.age-left).UnixMilli(), u.leaked-u.perMinute*left.Minutes()
-				reading := &signals.Reading{At: at, Values: []signals.Value{
+				reading := signals.Reading{At: at, Values: []signals.Value{
 					{Kind: signals.Connections, Value: 20 + leaked, Limit: u.maxConnections, Source: "10.0.4.17", SourceValue: leaked},
 					{Kind: signals.OpenFiles, Value: 320 + leaked, Limit: u.maxFiles},
 				}}
 				for _, id := range brokers {
-					c.Readings.Update(id, func(n *readings.Node) { n.Signals = reading })
+					c.Readings.Publish(id, reading)
 				}
 			}
 		}

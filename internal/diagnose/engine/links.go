@@ -22,6 +22,8 @@ type Reach struct {
 	Partition func(topic string, p *image.Partition) bool
 	// Finding reports whether it accounts for another finding about a broker or the cluster.
 	Finding func(*Finding) bool
+	// ResultsFrom is the reverse: it reports whether another finding accounts for this one.
+	ResultsFrom func(*Finding) bool
 	// Group reports whether it accounts for a group's problem, although the metadata shows no unavailable partition.
 	Group func(*pipeline.Group, *Finding) bool
 	// Victim reports whether it blocks a group whose partitions the metadata shows as available.
@@ -32,7 +34,9 @@ type Reach struct {
 // so no finding hides a more severe one, and there are no cycles.
 func LinkCauses(all []*Finding) {
 	for i, effect := range all {
-		explains := func(cause *Finding) bool { return cause.Reach.Finding != nil && cause.Reach.Finding(effect) }
+		explains := func(cause *Finding) bool {
+			return cause.Reach.Finding != nil && cause.Reach.Finding(effect) || effect.Reach.ResultsFrom != nil && effect.Reach.ResultsFrom(cause)
+		}
 		if n := slices.IndexFunc(all[:i], explains); n >= 0 {
 			effect.Cause = all[n].Root()
 			effect.ExplainedBy = effect.Cause.ID()
@@ -128,7 +132,7 @@ func (f *Finding) InvolveTopic(name string) {
 }
 
 // StoppedWith reports whether a finding says that group g has stopped, for no other reason, since a broker that it depends on began
-// to flap.
+// to flap, or to hold up writes.
 func (s *Shared) StoppedWith(g *pipeline.Group, f *Finding, broker kafka.NodeID, since int64) bool {
 	lead := f.Differential.Leading()
 	hasOwnCause := lead == nil && f.Rule.NamesCause || lead != nil && lead.Cause != "coordinatorFault"

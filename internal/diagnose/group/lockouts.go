@@ -14,8 +14,8 @@ import (
 // A group's own inquiry decides whether a broker locks it out. Its instance adds that to its readings, because the instance that reports
 // the cluster may not follow the group.
 
-// addStoppedByFlapping names the group for the first flapping broker that it has stopped with, if that is critical for the group.
-func (l *lockouts) addStoppedByFlapping(d *diagnosis) {
+// addStopped names the group for the first flapping or slow broker that it has stopped with, if that is critical for the group.
+func (l *lockouts) addStopped(d *diagnosis) {
 	if !slices.ContainsFunc(d.Findings, engine.IsProblem) {
 		return
 	}
@@ -24,7 +24,7 @@ func (l *lockouts) addStoppedByFlapping(d *diagnosis) {
 		isEffect := func(f engine.Finding) bool {
 			return f.Severity == engine.Critical && d.StoppedWith(d.Group, &f, id, cause.Since)
 		}
-		if cause.Kind != "brokerFlapping" || !slices.ContainsFunc(d.Findings, isEffect) {
+		if cause.Kind != "brokerFlapping" && cause.Kind != "writesSlow" || !slices.ContainsFunc(d.Findings, isEffect) {
 			continue
 		}
 		if l.stopped == nil {
@@ -102,7 +102,7 @@ func (l *lockouts) addPartialStall(d *diagnosis) {
 
 func (l *lockouts) add(d *diagnosis) {
 	l.addPartialStall(d)
-	l.addStoppedByFlapping(d)
+	l.addStopped(d)
 	for i := range d.Findings {
 		f := &d.Findings[i]
 		for _, id := range f.SuspectedBrokers {

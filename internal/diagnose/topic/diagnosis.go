@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/facts/health"
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -77,16 +78,27 @@ func (c *Checker) TrafficProblems(yield func(engine.Result, *engine.Finding) boo
 	if c.cluster.Health == nil {
 		return
 	}
+	_, delayed := c.shared.View.Readings.Abnormal(signals.BatchAge, c.shared.Now)
 	for _, p := range c.newDiagnosis("").trafficProblems().firsts {
-		r := c.Check(p.Topic)
-		var found *engine.Finding
-		if i := slices.IndexFunc(r.Findings, func(f engine.Finding) bool { return f.Kind == p.kind }); i >= 0 {
-			found = &r.Findings[i]
-		}
-		if !yield(r, found) {
+		delayed = slices.DeleteFunc(delayed, func(name string) bool { return name == p.Topic })
+		if !yield(c.checkFor(p.Topic, p.kind)) {
 			return
 		}
 	}
+	for _, name := range delayed {
+		if r, found := c.checkFor(name, writesDelayed); found != nil && !yield(r, found) {
+			return
+		}
+	}
+}
+
+// checkFor also returns the topic's finding of some kind, or nil.
+func (c *Checker) checkFor(name string, kind engine.Kind) (engine.Result, *engine.Finding) {
+	r := c.Check(name)
+	if i := slices.IndexFunc(r.Findings, func(f engine.Finding) bool { return f.Kind == kind }); i >= 0 {
+		return r, &r.Findings[i]
+	}
+	return r, nil
 }
 
 // SilenceOf returns the severity and the cause of a topic's silence, if TrafficProblems has found it and no rule ignores the topic.

@@ -5,7 +5,7 @@
 // broker's listener is the root cause of a stall, the group's owner adds that to its report, because the sidecar that sends the broker's
 // alerts may not follow the group.
 //
-// Nothing here is stored. Times are Unix milliseconds.
+// Only the history of the signals is stored. Times are Unix milliseconds.
 package readings
 
 import (
@@ -35,8 +35,12 @@ type Node struct {
 	NewProducers []NewProducers `json:"newProducers,omitempty"`
 	// Disks is the state of the broker's log directories.
 	Disks *Disks `json:"disks,omitempty"`
-	// Signals is read only by the broker's own sidecar.
-	Signals *signals.Reading `json:"signals,omitempty"`
+	// Signals holds the last readings of the broker's signals, oldest first. See Registry.Publish.
+	Signals []signals.Reading `json:"signals,omitempty"`
+	// SilentSince is when the first of the probes was sent that the broker has not answered since, or 0.
+	SilentSince int64 `json:"silentSince,omitempty"`
+	// Discarded is nil unless an election has recently discarded messages that the broker had accepted.
+	Discarded *Discarded `json:"discarded,omitempty"`
 	// Contact concerns the node as a broker, and Controller as a controller.
 	Contact    *Contact   `json:"contact,omitempty"`
 	Controller *Contact   `json:"controller,omitempty"`
@@ -48,7 +52,7 @@ type Node struct {
 	StalledAt int64    `json:"stalledAt,omitempty"`
 	Victims   *Victims `json:"victims,omitempty"`
 	// StoppedGroups names the first groups of the observer that have stopped, without a cause of their own, since the broker began to go
-	// down repeatedly.
+	// down repeatedly, or to delay writes.
 	StoppedGroups []string `json:"stoppedGroups,omitempty"`
 }
 
@@ -100,7 +104,7 @@ type peerReport struct {
 func NewRegistry(observer kafka.NodeID) *Registry {
 	return &Registry{
 		observer: observer, own: make(map[kafka.NodeID]Node), peers: make(map[kafka.NodeID]peerReport),
-		diskHistory: make(map[kafka.NodeID][]DiskSample), signals: make(signals.Board),
+		diskHistory: make(map[kafka.NodeID][]DiskSample),
 	}
 }
 
@@ -114,9 +118,6 @@ func (r *Registry) Update(id kafka.NodeID, change func(*Node)) {
 	change(&n)
 	r.own[id] = n
 	r.noteDisks(&n)
-	if n.Signals != nil {
-		r.signals.Add(id, n.Signals, n.Signals.At)
-	}
 }
 
 // Retain drops the readings of the nodes that no longer exist, and the reports of their sidecars.
@@ -126,11 +127,7 @@ func (r *Registry) Retain(exists func(kafka.NodeID) bool) {
 	maps.DeleteFunc(r.own, func(id kafka.NodeID, _ Node) bool { return id != r.observer && !exists(id) })
 	maps.DeleteFunc(r.peers, func(id kafka.NodeID, _ peerReport) bool { return !exists(id) })
 	maps.DeleteFunc(r.diskHistory, func(id kafka.NodeID, _ []DiskSample) bool { return !exists(id) })
-	for id := range r.signals {
-		if !exists(id) {
-			delete(r.signals, id)
-		}
-	}
+	r.signals.Retain(exists)
 }
 
 // Learn keeps the peers' reports that are newer than those that it has. It takes ownership of them.
@@ -146,9 +143,7 @@ func (r *Registry) Learn(reports []Report, now int64) {
 		for i := range report.Nodes {
 			report.Nodes[i].Observer = report.Observer
 			r.noteDisks(&report.Nodes[i])
-			if n := &report.Nodes[i]; n.Signals != nil {
-				r.signals.Add(n.ID, n.Signals, at)
-			}
+			r.signals.Add(report.Nodes[i].ID, report.Nodes[i].Signals, at)
 		}
 		r.peers[report.Observer] = peerReport{at, report.Nodes}
 	}

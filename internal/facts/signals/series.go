@@ -10,129 +10,146 @@ import (
 const (
 	// factor is how many times its usual value, or the other brokers' value, a signal must reach to be abnormal.
 	factor = 4
-	// smoothing is the number of measurements whose median is judged, so that no single one counts.
-	smoothing = 3
-	// keptMinutes is the length of the history, and the number of normal minutes of which the usual value is the median.
-	keptMinutes = 60
-	// learningMinutes is the fewest minutes that yield a usual value.
+	// The median of the measurements in a window is judged, so that no single one counts. It has between minRecent and maxRecent.
+	window    = 45 * second
+	minRecent = 3
+	maxRecent = 9
+	// minHarm is how far apart the high measurements of a delay must be, because a leader election or a long pause delays writes once.
+	minHarm = 20 * second
+	// alwaysSlow is the delay in seconds that no gradual change makes normal. It is the lowest objective that a user can set.
+	alwaysSlow = 1
+	// normalMinutes is the number of normal minutes of which the usual value is the median, and learningMinutes the fewest.
+	normalMinutes   = 60
 	learningMinutes = 5
 	// longestHold is when an abnormal value becomes the new normal.
 	longestHold = 24 * hour
 )
 
-// Minute is the mean of a signal in the minute that begins at Start.
-type Minute struct {
-	Start int64
-	Mean  float64
+// sample is a Value with its time.
+type sample struct {
+	at int64
+	Value
 }
 
-// series is the history of one signal of one subject, in under 2 KiB. The zero value is empty.
+// series is the state of one signal of one subject, in about 4 KiB. The zero value is empty.
 type series struct {
-	at     int64   // of the last measurement
-	recent []Value // the last measurements, without a gap
-	// level is the median of recent.
+	at     int64    // of the last measurement
+	recent []sample // the last measurements, without a gap
+	// level is the median of recent. While a delay is abnormal, it is the median of the high ones, because the delay may come and go.
 	level Value
 
-	// minutes ends with the current minute, which has count measurements so far. isTainted is set if one of them was abnormal.
-	minutes   []Minute
+	past
+	// The current minute has count measurements so far, and their mean. isTainted is set if one of them was abnormal.
 	count     int
+	mean      float64
 	isTainted bool
-	// normal holds the means of the last minutes that were not tainted, so a fault does not move the usual value, however long it lasts.
-	normal []float64
-	// abnormalSince is 0 unless level is above the usual value.
+	// abnormalSince is 0 unless level is far above the usual value.
 	abnormalSince int64
-	// risenAt is the first of the consecutive measurements that were above the usual value, or 0.
-	risenAt int64
 
 	pressure pressure
 }
 
 func (s *series) add(d *Definition, at int64, v Value) {
-	if at < s.at-MaxAge { // the clock was set back
-		*s = series{normal: s.normal}
+	if at < s.at-MaxAge || at < s.lastMinute()-MaxAge { // the clock was set back
+		*s = series{Normal: s.Normal}
 	}
-	at = max(at, s.at)
+	at = max(at, s.at, s.lastMinute())
 	if at-s.at > MaxAge {
 		s.interrupt()
 	}
-	s.at, s.recent = at, append(s.recent[max(0, len(s.recent)-smoothing+1):], v)
-	sorted := slices.Clone(s.recent)
-	sorting.Func(sorted, func(a, b Value) int { return cmp.Compare(a.Value, b.Value) })
-	s.level = sorted[(len(sorted)-1)/2]
-	s.enterMinute(at)
-	s.count++
-	current := &s.minutes[len(s.minutes)-1]
-	current.Mean += (v.Value - current.Mean) / float64(s.count)
-	s.detect(d, v.Value)
+	s.at, s.recent = at, append(s.recent, sample{at, v})
+	for len(s.recent) > maxRecent || len(s.recent) > minRecent && s.recent[0].at <= at-window {
+		s.recent = s.recent[1:]
+	}
+	s.level = medianOf(s.recent)
+	s.record(at, v.Value)
+	s.detect(d)
 	s.pressure.update(at, s.level, s.growth())
 }
 
 // interrupt forgets the present state, but not the past. After a gap, the measurements may be of another process.
-func (s *series) interrupt() {
-	s.recent, s.risenAt, s.abnormalSince, s.pressure = nil, 0, 0, pressure{}
-}
+func (s *series) interrupt() { s.recent, s.abnormalSince, s.pressure = nil, 0, pressure{} }
 
-// enterMinute completes the current minute if a later one has begun.
-func (s *series) enterMinute(at int64) {
-	start := at / minute * minute
-	if n := len(s.minutes); n > 0 && s.minutes[n-1].Start == start {
-		return
-	} else if n > 0 && !s.isTainted {
-		s.normal = append(s.normal[max(0, len(s.normal)-keptMinutes+1):], s.minutes[n-1].Mean)
+// record adds a measurement to its minute, and learns from the previous minute once that is complete.
+func (s *series) record(at int64, value float64) {
+	if start := at / minute * minute; start != s.lastMinute() {
+		if s.count > 0 && !s.isTainted {
+			s.Normal = append(s.Normal[max(0, len(s.Normal)-normalMinutes+1):], s.mean)
+		}
+		s.beginMinute(start)
+		s.count, s.mean, s.isTainted = 0, 0, false
 	}
-	for len(s.minutes) > 0 && s.minutes[0].Start <= start-keptMinutes*minute {
-		s.minutes = s.minutes[1:]
-	}
-	s.minutes, s.count, s.isTainted = append(s.minutes, Minute{Start: start}), 0, false
+	s.count++
+	s.mean += (value - s.mean) / float64(s.count)
+	s.Minutes[len(s.Minutes)-1].Mean = float32(s.mean)
 }
 
 // detect compares the signal with its own past.
-func (s *series) detect(d *Definition, latest float64) {
+func (s *series) detect(d *Definition) {
 	usual, isKnown := s.usual()
-	if !isKnown {
+	if !isKnown && !d.isHarm() {
 		return
 	}
 	threshold := d.threshold(usual)
-	if latest < threshold {
-		s.risenAt = 0
-	} else if s.risenAt == 0 {
-		s.risenAt = s.at
+	if d.isHarm() {
+		threshold = min(threshold, alwaysSlow)
 	}
 	// A signal near the threshold must not flap, and one whose usual value is near it must still recover.
-	recovery := (usual + threshold) / 2
+	high, stillHigh := s.recentFrom(threshold), s.recentFrom((usual+threshold)/2)
+	hasRisen := len(high) > 1 && s.level.Value >= threshold && (!d.isHarm() || high[len(high)-1].at-high[0].at >= minHarm)
 	switch {
-	case s.abnormalSince == 0 && s.level.Value >= threshold && len(s.recent) > 1:
-		s.abnormalSince = cmp.Or(s.risenAt, s.at)
-	case s.level.Value < recovery:
+	case s.abnormalSince == 0 && hasRisen:
+		s.abnormalSince = high[0].at
+	case len(stillHigh) < 2:
 		s.abnormalSince = 0
-	case s.abnormalSince != 0 && s.at-s.abnormalSince >= longestHold:
-		s.abnormalSince, s.risenAt, s.normal = 0, 0, nil
+	case s.abnormalSince != 0 && !d.isHarm() && s.at-s.abnormalSince >= longestHold:
+		s.abnormalSince, s.Normal = 0, nil
 	}
-	s.isTainted = s.isTainted || s.abnormalSince != 0 || s.risenAt != 0
+	if s.abnormalSince != 0 && d.isHarm() {
+		s.level = medianOf(stillHigh)
+	}
+	s.isTainted = s.isTainted || s.abnormalSince != 0 || s.recent[len(s.recent)-1].Value.Value >= threshold
+}
+
+func (s *series) recentFrom(least float64) []sample {
+	return slices.DeleteFunc(slices.Clone(s.recent), func(one sample) bool { return one.Value.Value < least })
 }
 
 // threshold returns the lowest value that is abnormal next to a normal one.
 func (d *Definition) threshold(normal float64) float64 { return max(d.Floor, factor*normal) }
 
 func (s *series) usual() (value float64, isKnown bool) {
-	if len(s.normal) < learningMinutes {
+	if len(s.Normal) < learningMinutes {
 		return 0, false
 	}
-	return median(s.normal), true
+	return median(s.Normal), true
 }
 
-// growth returns the increase per millisecond if the signal has risen steadily in the last complete minutes and since, and otherwise 0.
-// A single step, such as a new topic's files, is therefore no trend. Neither is a return to an earlier level, as after a restart.
+// followers returns the latest check of the followers, or nil.
+func (s *series) followers() *Followers {
+	for _, one := range slices.Backward(s.recent) {
+		if one.Followers != nil {
+			return one.Followers
+		}
+	}
+	return nil
+}
+
+// growth returns the increase per millisecond if the signal has a limit and has risen steadily in the last complete minutes, and otherwise
+// 0. A single step, such as a new topic's files, is therefore no trend. Neither is a return to an earlier level, as after a restart.
 func (s *series) growth() float64 {
 	const steps = 3
-	if len(s.minutes) < steps+2 {
+	if s.level.Limit == 0 {
 		return 0
 	}
-	complete := s.minutes[len(s.minutes)-steps-2 : len(s.minutes)-1]
-	first, last := complete[0], complete[steps]
-	meanStep := (last.Mean - first.Mean) / steps
-	isUnbroken := s.at-first.Start < (steps+2)*minute
-	wasHigher := slices.ContainsFunc(s.minutes[:len(s.minutes)-1], func(m Minute) bool { return m.Mean > s.level.Value })
+	earlier := s.between(s.at-hour, s.lastMinute()-1)
+	if len(earlier) <= steps {
+		return 0
+	}
+	complete := earlier[len(earlier)-steps-1:]
+	meanStep := (complete[steps].Mean - complete[0].Mean) / steps
+	isUnbroken := s.at-complete[0].start() < (steps+2)*minute
+	wasHigher := slices.ContainsFunc(earlier, func(m minuteMean) bool { return float64(m.Mean) > s.level.Value })
 	if !isUnbroken || meanStep <= 0 || wasHigher {
 		return 0
 	}
@@ -141,7 +158,14 @@ func (s *series) growth() float64 {
 			return 0
 		}
 	}
-	return meanStep / minute
+	return float64(meanStep) / minute
+}
+
+// medianOf returns the lower median of at least one measurement.
+func medianOf(samples []sample) Value {
+	sorted := slices.Clone(samples)
+	sorting.StableFunc(sorted, func(a, b sample) int { return cmp.Compare(a.Value.Value, b.Value.Value) })
+	return sorted[(len(sorted)-1)/2].Value
 }
 
 // median returns the upper median of at least one value, so that one idle broker of two does not make a third look high.

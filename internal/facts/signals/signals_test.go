@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/kafka"
 )
 
@@ -21,7 +22,7 @@ type cluster struct {
 	others float64
 }
 
-func newCluster(kind Kind) *cluster { return &cluster{Board: Board{}, now: 1000 * hour, kind: kind} }
+func newCluster(kind Kind) *cluster { return &cluster{now: 1000 * hour, kind: kind} }
 
 // run measures for a period, and returns the last status of broker 1. value takes the minutes since the start of the period.
 func (c *cluster) run(period int64, value func(minutes float64) float64) Status {
@@ -33,11 +34,12 @@ func (c *cluster) run(period int64, value func(minutes float64) float64) Status 
 			c.measure(3, c.others)
 		}
 	}
-	return c.Of(1, c.now)[0]
+	return c.Of(subject.OfBroker(1), c.now)[0]
 }
 
 func (c *cluster) measure(id kafka.NodeID, value float64) {
-	c.Add(id, &Reading{At: c.now, Values: []Value{{Kind: c.kind, Value: value, Limit: c.limit}}}, c.now)
+	origin := Definitions[indexOf(c.kind)].Origin
+	c.Add(id, []Reading{{Origin: origin, At: c.now, Values: []Value{{Kind: c.kind, Value: value, Limit: c.limit}}}}, c.now)
 }
 
 func constant(value float64) func(float64) float64 { return func(float64) float64 { return value } }
@@ -51,7 +53,7 @@ func TestBaselineHoldsDuringAFault(t *testing.T) {
 		s := c.run(period, constant(0.2))
 		require.Equal(t, onset, s.AbnormalSince)
 		require.InDelta(t, 0.002, *s.Usual, 1e-9)
-		require.LessOrEqual(t, len(s.History), keptMinutes)
+		require.LessOrEqual(t, len(s.History), hour/minute)
 	}
 	require.Zero(t, c.run(2*interval, constant(0.002)).AbnormalSince)
 
@@ -97,7 +99,7 @@ func TestOtherBrokersRevealAFaultThatPrecedesTheHistory(t *testing.T) {
 
 	c.others = 0
 	require.Nil(t, c.run(MaxAge+interval, constant(0.2)).Others, "their readings are outdated")
-	require.Empty(t, c.Of(2, c.now))
+	require.Empty(t, c.Of(subject.OfBroker(2), c.now))
 }
 
 func TestOneIdleBrokerMakesNoOtherHigh(t *testing.T) {
@@ -108,7 +110,7 @@ func TestOneIdleBrokerMakesNoOtherHigh(t *testing.T) {
 			c.measure(kafka.NodeID(id), connections)
 		}
 	}
-	require.False(t, c.Of(1, c.now)[0].IsAboveOthers)
+	require.False(t, c.Of(subject.OfBroker(1), c.now)[0].IsAboveOthers)
 }
 
 func TestRestartedBrokerStartsAfresh(t *testing.T) {
@@ -116,7 +118,7 @@ func TestRestartedBrokerStartsAfresh(t *testing.T) {
 	c.limit = 1024
 	c.run(minute, constant(990))
 	c.now += interval
-	c.Add(1, &Reading{At: c.now}, c.now)
+	c.Add(1, []Reading{{At: c.now}}, c.now)
 	s := c.run(interval, constant(200))
 	require.EqualValues(t, 200, s.Level.Value)
 	require.Zero(t, s.Pressure)
@@ -132,7 +134,7 @@ func TestRepeatedAndInvalidReadingsAreIgnored(t *testing.T) {
 	for _, invalid := range []float64{-1, math.NaN(), math.Inf(1)} {
 		c.now += interval
 		c.measure(1, invalid)
-		require.Empty(t, c.Of(1, c.now))
+		require.Empty(t, c.Of(subject.OfBroker(1), c.now))
 	}
 	require.InDelta(t, 0.002, c.run(interval, constant(0.002)).Level.Value, 1e-9)
 }

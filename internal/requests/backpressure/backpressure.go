@@ -83,8 +83,9 @@ type rest struct {
 
 // exchange describes the last request of a target that was sent.
 type exchange struct {
-	broker kafka.NodeID // negative for a bootstrap address
-	bytes  int          // of the response
+	broker kafka.NodeID  // negative for a bootstrap address
+	bytes  int           // of the response
+	took   time.Duration // from writing the request until reading its response
 }
 
 // restOf returns the state of a target. The caller must hold c.mu.
@@ -118,7 +119,7 @@ func (c *client) hold(t target, d time.Duration) {
 func (c *client) OnBrokerE2E(broker kgo.BrokerMetadata, api int16, e kgo.BrokerE2E) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	last := exchange{kafka.NodeID(broker.NodeID), e.BytesRead}
+	last := exchange{kafka.NodeID(broker.NodeID), e.BytesRead, e.ReadWait + e.TimeToRead}
 	lateness := e.TimeToRead - Late - timeFor(e.BytesRead, transferRate)
 	for _, namesTopics := range []bool{false, true} { // a hook does not see the request
 		c.restOf(target{kafka.NoNode, api, namesTopics}).last = last
@@ -193,6 +194,20 @@ func Optional(ctx context.Context) context.Context {
 
 func isOptional(ctx context.Context) bool { return ctx.Value(optionalKey{}) != nil }
 
+type timedKey struct{}
+
+// Timed returns a context whose successful request sets took to the broker's response time. That omits the time for resting, connecting
+// and authenticating, but includes the wait behind this client's earlier requests.
+func Timed(ctx context.Context, took *time.Duration) context.Context {
+	return context.WithValue(ctx, timedKey{}, took)
+}
+
+func (c *client) responseTime(t target) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.restOf(t).last.took
+}
+
 type requestor struct {
 	client *kgo.Client
 	to     kmsg.Requestor
@@ -214,6 +229,9 @@ func (r requestor) Request(ctx context.Context, req kmsg.Request) (kmsg.Response
 	if err != nil {
 		c.settle(t, nil, ctx.Err() == nil && HasReachedBroker(err))
 		return nil, err
+	}
+	if took, isTimed := ctx.Value(timedKey{}).(*time.Duration); isTimed {
+		*took = c.responseTime(t)
 	}
 	c.settle(t, resp, reportsTrouble(resp, isOptional(ctx)))
 	return resp, nil

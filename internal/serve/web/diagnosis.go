@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
@@ -31,6 +32,10 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 		return fail(http.StatusBadRequest, codeBadRequest, "group: use /v1/explanation for a group")
 	}
 	zone, err := parseZone(q)
+	if err != nil {
+		return err
+	}
+	at, err := parseTime(q, "signalsAt", 0)
 	if err != nil {
 		return err
 	}
@@ -62,7 +67,11 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	d := convert.SubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents)
 	if id.Kind == subject.Broker {
 		d.Hosts = convert.AdvertisedHosts(v.Image, id.NodeID())
-		d.Signals = convert.Signals(v.Readings.Signals(id.NodeID(), now.UnixMilli()))
+	}
+	if at == 0 {
+		d.Signals = v.Readings.Signals(id, now.UnixMilli()).ToAPI()
+	} else {
+		v.Readings.WithSignals(func(b *signals.Board) { d.Signals = b.At(id, at).ToAPI() })
 	}
 	switch wantsDetail := q.Get("detail") == "true"; {
 	case wantsDetail && id.Kind == subject.Broker:

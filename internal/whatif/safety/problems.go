@@ -23,7 +23,7 @@ func isUnreliable(f *diagnose.Finding) bool {
 	switch f.Kind {
 	case "brokerFlapping", "isrFlapping", "leaderUnreachable", "clientsCannotConnect":
 		return true
-	case "diskFilling", "certificateExpiring", "brokerNearLimit":
+	case "diskFilling", "certificateExpiring", "brokerNearLimit", "writesSlow":
 		return f.Severity == diagnose.Critical
 	}
 	return false

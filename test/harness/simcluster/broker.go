@@ -108,6 +108,8 @@ func (b *broker) respond(req kmsg.Request) kmsg.Response {
 		return b.fetch(q)
 	case *kmsg.ListOffsetsRequest:
 		return b.listOffsets(q)
+	case *kmsg.OffsetForLeaderEpochRequest: // the ends of epochs are not recorded
+		return new(kmsg.OffsetForLeaderEpochResponse)
 	case *kmsg.DescribeProducersRequest:
 		return b.producers(q)
 	case *kmsg.ListTransactionsRequest:

@@ -1,0 +1,109 @@
+package cluster
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/signals"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/kafka"
+)
+
+// This file finds the brokers that hold up writes. A replication delay is measured on a leader, but any of its in-sync replicas can cause it.
+
+// holdup is the delay that one broker accounts for.
+type holdup struct {
+	// response is nil unless the broker itself responds slowly.
+	response *signals.Status
+	// leaders holds the replication delays that it accounts for, which may include its own.
+	leaders map[kafka.NodeID]*signals.Status
+	// isLocated is false if the broker is only the leader on which the delay was measured.
+	isLocated bool
+}
+
+// worst returns the longest delay in seconds, and when the first one began.
+func (h *holdup) worst() (seconds float64, since int64) {
+	since = never
+	for _, s := range append(slices.Collect(maps.Values(h.leaders)), h.response) {
+		if s != nil {
+			seconds, since = max(seconds, s.Level.Value), min(since, s.AbnormalSince)
+		}
+	}
+	return seconds, since
+}
+
+// holdups is computed once.
+func (d *diagnosis) holdups() map[kafka.NodeID]*holdup {
+	c := d.cluster
+	if c.holdups != nil {
+		return c.holdups
+	}
+	c.holdups = make(map[kafka.NodeID]*holdup)
+	for id, s := range d.abnormal(signals.ResponseTime) {
+		// From a distance, kraftside's own network can make every broker look slow.
+		if s.IsAboveOthers || slices.ContainsFunc(c.Readings[id], func(n readings.Node) bool { return n.IsLocal() }) {
+			c.holdups[id] = &holdup{response: s, leaders: make(map[kafka.NodeID]*signals.Status), isLocated: true}
+		}
+	}
+	delays := d.abnormal(signals.ReplicationDelay)
+	for _, leader := range slices.Sorted(maps.Keys(delays)) {
+		id, isLocated := d.locateDelay(leader, delays)
+		h := cmp.Or(c.holdups[id], &holdup{leaders: make(map[kafka.NodeID]*signals.Status)})
+		c.holdups[id], h.leaders[leader], h.isLocated = h, delays[leader], h.isLocated || isLocated
+	}
+	return c.holdups
+}
+
+// abnormal returns a signal of the brokers on which it is far above its usual value.
+func (d *diagnosis) abnormal(kind signals.Kind) map[kafka.NodeID]*signals.Status {
+	brokers, _ := d.View.Readings.Abnormal(kind, d.Now)
+	all := make(map[kafka.NodeID]*signals.Status)
+	for _, id := range brokers {
+		if s := d.View.Readings.Signals(subject.OfBroker(id), d.Now).Of(kind); s != nil && s.AbnormalSince != 0 { // a reading may have arrived
+			all[id] = s
+		}
+	}
+	return all
+}
+
+// locateDelay returns the broker that accounts for a leader's delay. That is one that responds slowly, or else the one that takes part in
+// the most slow pairs of leader and follower, less the prompt ones. It returns the leader if no broker stands out.
+func (d *diagnosis) locateDelay(leader kafka.NodeID, delays map[kafka.NodeID]*signals.Status) (id kafka.NodeID, isLocated bool) {
+	suspects := []kafka.NodeID{leader}
+	if f := delays[leader].Followers; f != nil {
+		suspects = append(suspects, f.Awaited...)
+	} else {
+		suspects = append(suspects, slices.Sorted(maps.Keys(d.cluster.holdups))...)
+	}
+	for _, id := range suspects {
+		if h := d.cluster.holdups[id]; h != nil && h.response != nil {
+			return id, true
+		}
+	}
+	scores := scorePairs(delays)
+	best := slices.MaxFunc(suspects, func(a, b kafka.NodeID) int { return cmp.Compare(scores[a], scores[b]) })
+	isTied := slices.ContainsFunc(suspects, func(id kafka.NodeID) bool { return id != best && scores[id] == scores[best] })
+	if isTied || scores[best] <= 0 {
+		return leader, false
+	}
+	return best, true
+}
+
+func scorePairs(delays map[kafka.NodeID]*signals.Status) map[kafka.NodeID]int {
+	scores := make(map[kafka.NodeID]int)
+	for leader, s := range delays {
+		if s.Followers == nil {
+			continue
+		}
+		scores[leader] += len(s.Followers.Awaited) - len(s.Followers.Prompt)
+		for _, id := range s.Followers.Awaited {
+			scores[id]++
+		}
+		for _, id := range s.Followers.Prompt {
+			scores[id]--
+		}
+	}
+	return scores
+}

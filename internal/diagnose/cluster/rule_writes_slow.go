@@ -1,0 +1,178 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/facts/signals"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/pipeline"
+)
+
+const writesSlow engine.Kind = "writesSlow"
+
+var _ = defineForBroker(rule{
+	Kind: writesSlow, Place: rootcause.InCluster, Rank: 105,
+	Needs: engine.Health, Alert: engine.Alerting{SparesPartitions: true}, Was: "held up writes{for}",
+	Check: (*diagnosis).checkWritesSlow,
+	Manual: engine.Manual{
+		Meaning: "A broker holds up writes. This is critical from 15 s, which is half of the default `request.timeout.ms`, from the " +
+			"broker's `max-write-delay`, or if two groups have stopped with it. It is informational for 2 min after a restart.",
+		Evidence: "Its response time, or the replication delay of a leader that waits for it, is [high](signals.md).",
+		Confirm:  "The producers' `request-latency-avg` has risen.",
+		Fix:      "Relieve the resource that the finding names. Otherwise, check the broker's garbage collection, CPU, disk and network.",
+	},
+})
+
+// nearTimeout is half of the clients' default request.timeout.ms, in seconds.
+const nearTimeout = 15
+
+func (d *diagnosis) checkWritesSlow() {
+	id, c := d.broker(), d.cluster
+	h := d.holdups()[id]
+	if s := d.sight(); h == nil || c.isDown(id) || d.OutdatedMetadata || s.isQuorumLost || s.isAllDown {
+		return
+	}
+	seconds, since := h.worst()
+	f := engine.Finding{Severity: engine.Warning, Since: since, SinceIsBound: true, Clause: d.Subject.String() + " is slow"}
+	text := wording.Diagnosis{Impact: d.describeDelayedTopics(&f, h)}
+	waits := "Writes have been slow" + d.lasting(&engine.Finding{Since: since}) + ": they wait about " + signals.Seconds.Format(seconds)
+	if text.Summary = waits + " for " + d.Subject.String(); !h.isLocated {
+		f.Clause, text.Summary = "replication is slow", waits+" to be replicated from "+d.Subject.String()
+	}
+	d.explainHoldup(h, &text)
+
+	objective, stopped := d.GroupRules.MaxWriteDelay(id), c.groupsStoppedBy(id)
+	switch {
+	case seconds >= nearTimeout:
+		f.Severity, text.Impact = engine.Critical, engine.JoinSentences(text.Impact, "By default, requests time out after 30 s.")
+	case objective > 0 && seconds >= objective.Seconds():
+		f.Severity = engine.Critical
+		text.Impact = engine.JoinSentences(text.Impact, "The objective is at most "+humanize.Duration(objective)+".")
+	case len(stopped) >= minStoppedGroups:
+		f.Severity, text.Impact = engine.Critical, engine.JoinSentences(text.Impact, "Groups have stopped since it began.")
+	case d.isWarmingUp(since):
+		f.Severity, text.Remedy = engine.Info, "Wait, because a broker has just restarted."
+	}
+	f.Groups, f.MoreGroups = stopped[:min(len(stopped), engine.MaxNamedVictims)], len(stopped) >= engine.MaxNamedVictims
+	f.Reach = d.reachOfHoldup(h, f.Severity)
+	d.Add(f, text)
+}
+
+// isWarmingUp reports whether a delay has begun with a restart, after which a broker has cold caches and catches up on its replicas.
+func (d *diagnosis) isWarmingUp(since int64) bool {
+	for _, e := range d.cluster.Episodes {
+		last := e.last()
+		isRestart := last.IsControlled || last.IsPolled || last.Starts > 0
+		if isRestart && since >= last.At-engine.FencingDelay && d.Now-max(last.At, last.Back) < engine.RoutineOutage {
+			return true
+		}
+	}
+	return false
+}
+
+func (d *diagnosis) reachOfHoldup(h *holdup, severity engine.Severity) (r engine.Reach) {
+	id := d.broker()
+	// An overloaded cluster is one problem, and so are the outage and the slowness of one broker.
+	r.Finding = func(effect *engine.Finding) bool { return effect.Kind == writesSlow }
+	r.ResultsFrom = func(cause *engine.Finding) bool {
+		isRelated := !h.isLocated || cause.Brokers == nil || slices.Contains(cause.Brokers, id)
+		return severity == engine.Critical && isRelated && !cause.Rule.Alert.SparesPartitions && cause.Rule.Rank < writesSlow.Rule().Rank
+	}
+	if severity != engine.Info && d.isReporterInformed() {
+		r.Group = func(g *pipeline.Group, _ *engine.Finding) bool { return d.needsBroker(g, id) }
+	}
+	return r
+}
+
+// describeDelayedTopics returns the impact, and adds the topics with a high replication delay and a replica on the broker to the finding.
+func (d *diagnosis) describeDelayedTopics(f *engine.Finding, h *holdup) string {
+	_, topics := d.View.Readings.Abnormal(signals.ReplicationDelay, d.Now)
+	topics = slices.DeleteFunc(topics, func(name string) bool { return !d.hasReplicaOf(name) })
+	for _, name := range topics {
+		f.InvolveTopic(name)
+	}
+	switch topics = slices.DeleteFunc(topics, kafka.IsStateTopic); {
+	case h.response != nil:
+		return "So do its other requests, such as fetches and commits."
+	case len(topics) > 0:
+		return "This delays consumers, and producers with acks=all, of at least " + nameTopics(topics) + "."
+	}
+	return "This delays consumers, and producers with acks=all."
+}
+
+func (d *diagnosis) hasReplicaOf(name string) bool {
+	if topic, exists := d.Topics.ByName(name); exists {
+		for _, p := range topic.Partitions() {
+			if slices.Contains(p.Replicas, d.broker()) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// resources lists the signals that can support a cause. The others, such as a surge of traffic, may be coincidences.
+var resources = []struct {
+	kind        signals.Kind
+	clause, fix string
+}{
+	{signals.CPUThrottling, "it runs out of CPU quota", "Raise or remove its CPU limit."},
+	{signals.DiskLatency, "its disk is slow", "Check its volume's IOPS and throughput limits, its health, and what else uses it."},
+}
+
+// explainHoldup says why the broker is named, and adds its high signals.
+func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) {
+	all := d.View.Readings.Signals(d.Subject, d.Now)
+	var clauses, fixes, supporting []string
+	for _, r := range resources {
+		// A disk that all brokers share, or a limit that they all have, says nothing about this one.
+		if s := all.Of(r.kind); h.isLocated && s != nil && (s.IsAboveOthers || s.AbnormalSince != 0 && s.Others == nil) {
+			clauses, fixes = append(clauses, r.clause), append(fixes, r.fix)
+			supporting = append(supporting, signals.DescribeHigh(signals.Statuses{*s}.ToAPI(), d.Now)...)
+		}
+	}
+	isResource := func(s signals.Status) bool { return s.Origin != signals.Protocol && s.Kind != signals.BatchAge }
+	high := signals.DescribeHigh(slices.DeleteFunc(slices.Clone(all), func(s signals.Status) bool { return !isResource(s) }).ToAPI(), d.Now)
+	high = slices.DeleteFunc(high, func(sentence string) bool { return slices.Contains(supporting, sentence) })
+	switch {
+	case clauses != nil:
+		text.Evidence = "Probably because " + humanize.And(clauses) + ". " + strings.Join(supporting, " ")
+		text.Remedy = strings.Join(fixes, " ")
+		text.Note(d.describeLocation(h, all))
+	case h.isLocated:
+		text.Evidence = engine.JoinSentences("The cause is unknown.", d.describeLocation(h, all))
+		text.Remedy = "Check its garbage collection pauses, CPU, disk and network."
+	default:
+		text.Evidence = engine.JoinSentences("It is not known which broker is slow.", d.describeLocation(h, all))
+		text.Remedy = "Check the garbage collection pauses, CPU, disk and network of this broker and its followers."
+	}
+	text.Note(high...)
+}
+
+func (d *diagnosis) describeLocation(h *holdup, all signals.Statuses) string {
+	var sentences []string
+	if h.response != nil {
+		responds := "It responds in " + signals.Seconds.Format(h.response.Level.Value)
+		if local := all.Of(signals.LocalResponseTime); local != nil && local.Peak < signals.SlowFrom/2 {
+			responds += ", but in " + signals.Seconds.Format(local.Level.Value) + " on its own host"
+		} else if h.response.Others != nil {
+			responds += ", and the other brokers in " + signals.Seconds.Format(*h.response.Others)
+		}
+		sentences = append(sentences, responds+".")
+	}
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(h.leaders)), func(id kafka.NodeID) bool {
+		return id == d.broker() || h.leaders[id].Followers == nil
+	})
+	if own := h.leaders[d.broker()]; len(others) > 0 {
+		sentences = append(sentences, "It is late in replicating from "+engine.SomeNodes("broker", others)+".")
+	} else if own != nil && own.Followers != nil && len(own.Followers.Awaited) > 0 {
+		sentences = append(sentences, "Its messages reach "+engine.SomeNodes("broker", own.Followers.Awaited)+" late.")
+	}
+	return engine.JoinSentences(sentences...)
+}

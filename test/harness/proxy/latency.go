@@ -12,7 +12,15 @@ type delayed struct {
 	arrived *io.PipeReader
 }
 
-func withLatency(conn net.Conn, latency time.Duration) net.Conn {
+// Delay adds to the latency until heal is called. Latency must be above zero.
+func (p *Proxy) Delay(extra time.Duration) (heal func()) {
+	p.extraLatency.Add(int64(extra))
+	return func() { p.extraLatency.Add(-int64(extra)) }
+}
+
+func (p *Proxy) latency() time.Duration { return p.Latency + time.Duration(p.extraLatency.Load()) }
+
+func withLatency(conn net.Conn, latency func() time.Duration) net.Conn {
 	type packet struct {
 		data []byte
 		due  time.Time
@@ -20,11 +28,11 @@ func withLatency(conn net.Conn, latency time.Duration) net.Conn {
 	inTransit := make(chan packet, 1000)
 	go func() {
 		defer close(inTransit)
-		<-time.After(latency) // the TCP handshake
+		<-time.After(latency()) // the TCP handshake
 		for {
 			data := make([]byte, 32<<10)
 			n, err := conn.Read(data)
-			if inTransit <- (packet{data[:n], time.Now().Add(latency)}); err != nil {
+			if inTransit <- (packet{data[:n], time.Now().Add(latency())}); err != nil {
 				return
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,7 +25,8 @@ type Proxy struct {
 	// TLS, if not nil, makes the proxy the TLS server of its clients. Set it before listening.
 	TLS *tls.Config
 
-	t testing.TB
+	t            testing.TB
+	extraLatency atomic.Int64 // see Delay
 
 	mu      sync.Mutex
 	changed *sync.Cond // signaled when stalls or stalled changes
@@ -134,7 +136,7 @@ func (p *Proxy) listen(address, server string, forward func(client, server net.C
 
 func (p *Proxy) serve(client net.Conn, address string, forward func(client, server net.Conn)) {
 	if p.Latency > 0 {
-		client = withLatency(client, p.Latency)
+		client = withLatency(client, p.latency)
 	}
 	if p.TLS != nil {
 		client = tls.Server(client, p.TLS)

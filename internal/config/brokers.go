@@ -11,6 +11,6 @@ type Brokers struct {
 
 func (b *Brokers) settings() []setting {
 	return []setting{
-		{"rules", &ruleList{&b.Rules, brokerRules}, "brokers to ignore during planned work, with the keys match, ignore and until"},
+		{"rules", &ruleList{&b.Rules, brokerRules}, "objectives and planned work of brokers, with the keys match, max-write-delay, ignore and until"},
 	}
 }

@@ -6,7 +6,7 @@ type Answer struct {
 	//   - critical, warning: the group has a problem.
 	//   - info: it has no problem yet, but something needs a remark.
 	//   - ok: the group was measured to be healthy.
-	//   - noProblemSeen: all checks of a broker, a topic or the cluster passed, but they do not measure whether writes are slow or fail.
+	//   - noProblemSeen: all checks of a broker, a topic or the cluster passed, but they cannot see the writes that a broker rejects.
 	//   - idle: no problem was found, but it has not been seen to make progress, or has nothing to consume.
 	//   - unknown: its state is not known, some checks could not run, or the application's log has errors.
 	//   - ignored: a group rule ignores it.

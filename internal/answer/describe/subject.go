@@ -23,6 +23,14 @@ func AffectedGroups(a *api.AffectedGroups) string {
 // quotingSignals lists the findings whose evidence already has the high signals.
 var quotingSignals = []string{"writesSlow", "writesDelayed"}
 
+// withoutReportedDelays returns the signals, except for the delays if a finding already states them.
+func withoutReportedDelays(d *api.SubjectDiagnosis) []api.Signal {
+	if !slices.ContainsFunc(d.Diagnosis.Findings, func(f api.Finding) bool { return f.Kind == "writesSlow" }) {
+		return d.Signals
+	}
+	return slices.DeleteFunc(slices.Clone(d.Signals), func(s api.Signal) bool { return signals.Kind(s.Kind).IsDelay() })
+}
+
 // SetAnswer selects the answer from the diagnosis and the incidents, and lays it out, for a reader with the given clock.
 func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
 	var a api.Answer
@@ -43,7 +51,7 @@ func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
 		a, earlier = calmAnswer(d, date), withoutSettling(&d.Diagnosis, earlier)
 	}
 	if lead == nil || !slices.Contains(quotingSignals, lead.Kind) {
-		high := signals.DescribeHigh(d.Signals, clock.Now.UnixMilli())
+		high := signals.DescribeHigh(withoutReportedDelays(d), clock.Now.UnixMilli())
 		a.Also = append(a.Also, high[:min(len(high), maxAlso)]...)
 	}
 	if cause := explainedByOthers(lead); cause != "" {

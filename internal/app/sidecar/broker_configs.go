@@ -43,7 +43,7 @@ func (s *Sidecar) measureBrokerConfigs(context.Context) *schedule.Measurement {
 	}
 	fetched, hasAsked := make(map[kafka.NodeID]fetchedConfigs), false
 	poll := &schedule.Poll[[]brokerconfig.Config]{
-		Client: s.clients.queries, Timeout: configsTimeout, Patience: configsTimeout / 2,
+		Broker: s.queriedBroker, Timeout: configsTimeout, Patience: configsTimeout / 2,
 		Backoff: schedule.Backoff{First: 5 * time.Second, Max: 20 * time.Minute},
 		Targets: func() []schedule.Target {
 			due := s.brokersLackingConfigs(fetched)

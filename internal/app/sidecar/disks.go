@@ -55,5 +55,9 @@ func (s *Sidecar) diskRequestors() func(kafka.NodeID) kmsg.Requestor {
 	if s.clients.queries == nil {
 		return nil
 	}
-	return func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(s.clients.queries, id) }
+	return s.queriedBroker
+}
+
+func (s *Sidecar) queriedBroker(id kafka.NodeID) kmsg.Requestor {
+	return backpressure.Broker(s.clients.queries, id)
 }

@@ -48,7 +48,7 @@ func (s *Sidecar) newCoordinatorPoll() *schedule.Poll[rebalancingGroups] {
 	var classic classicGroups
 	answeredAt := make(map[kafka.NodeID]time.Time)
 	return &schedule.Poll[rebalancingGroups]{
-		Client: s.clients.queries, Timeout: configsTimeout, Patience: brokerPatience,
+		Broker: s.queriedBroker, Timeout: configsTimeout, Patience: brokerPatience,
 		Backoff: schedule.Backoff{First: rebalancingRetry, Max: rebalancingRetry},
 		Targets: func() []schedule.Target { return classic.coordinators(s.View()) },
 		Request: queryCoordinator,

@@ -18,7 +18,7 @@ var _ = declare("the write probe", afterAnswer, func(s *Sidecar, _ context.Conte
 	if s.clients.queries == nil {
 		return nil
 	}
-	p := &writeprobe.Prober{Client: s.clients.queries, View: s.View, Readings: s.readings}
+	p := &writeprobe.Prober{Broker: s.queriedBroker, View: s.View, Readings: s.readings}
 	if s.node != kafka.NoNode && len(s.localDirs()) > 0 {
 		p.Disk = batchheaders.Disk{Reader: logends.NewDir(s.offsetsDirs()), Dirs: s.offsetsDirs()}
 	}

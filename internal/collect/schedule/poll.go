@@ -7,10 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/internal/requests/refusal"
 	"github.com/kraftside/kraftside/kafka"
@@ -39,10 +37,10 @@ type Target struct {
 	Epoch  int64
 }
 
-// Poll sends a request to several brokers concurrently, within the budgets of its client. A broker has at most one such request
+// Poll sends a request to several brokers concurrently, within the budgets of their client. A broker has at most one such request
 // in flight, and is skipped while it backs off after a failure. The methods must be called from one goroutine.
 type Poll[R any] struct {
-	Client *kgo.Client
+	Broker func(kafka.NodeID) kmsg.Requestor
 	// Targets returns the brokers to poll now.
 	Targets func() []Target
 	Request func(ctx context.Context, broker kmsg.Requestor, id kafka.NodeID) (R, error)
@@ -90,7 +88,7 @@ func (p *Poll[R]) Start(ctx context.Context) {
 func (p *Poll[R]) send(ctx context.Context, t Target) (updateBackoff func()) {
 	limited, cancel := inflight.WithTimeout(ctx, p.Timeout)
 	defer cancel()
-	result, err := p.Request(limited, backpressure.Broker(p.Client, t.Broker), t.Broker)
+	result, err := p.Request(limited, p.Broker(t.Broker), t.Broker)
 	endedAt := time.Now()
 	p.callbacks.Lock()
 	defer p.callbacks.Unlock()

@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/platform/pause"
@@ -108,14 +107,11 @@ func TestPanicStopsOnlyItsMeasurement(t *testing.T) {
 
 func TestPollBacksOffPerBroker(t *testing.T) {
 	simulate(t, func(d *diary) {
-		client, err := kgo.NewClient()
-		require.NoError(t, err)
-		defer client.Close()
 		const healthy, failing, denying, hanging = 1, 2, 3, 4
 		requests := make(map[kafka.NodeID]int)
 		targets := []Target{{Broker: healthy}, {Broker: failing}, {Broker: denying}, {Broker: hanging}}
 		poll := Poll[struct{}]{
-			Client: client, Timeout: 20 * time.Second, Patience: time.Second / 2,
+			Broker: func(kafka.NodeID) kmsg.Requestor { return nil }, Timeout: 20 * time.Second, Patience: time.Second / 2,
 			Backoff: Backoff{First: 4 * time.Second, Max: 16 * time.Second, Denied: time.Hour},
 			Targets: func() []Target { return targets },
 			Request: func(ctx context.Context, _ kmsg.Requestor, id kafka.NodeID) (none struct{}, _ error) {

@@ -103,6 +103,8 @@ func (l *leader) replace(led []tenure, before, after *image.MetadataImage) (ende
 	defer l.mu.Unlock()
 	b, isRegistered := after.Cluster().Broker(l.id)
 	hasFailed := isRegistered && b.Fenced && !b.InControlledShutdown
+	earlier, wasRegistered := before.Cluster().Broker(l.id)
+	hasRestarted := isRegistered && wasRegistered && b.Epoch != earlier.Epoch
 	kept := make(map[tenure]position, len(l.positions))
 	var old, now image.Partition
 	for _, t := range l.led {
@@ -113,7 +115,9 @@ func (l *leader) replace(led []tenure, before, after *image.MetadataImage) (ende
 			if isKnown {
 				kept[t] = last
 			}
-		case hasFailed, t.find(before, &old) && !slices.Contains(old.Isr, now.Leader): // which includes having no leader
+		case t.find(before, &old) && !slices.Contains(old.Isr, now.Leader): // which includes having no leader
+			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed, mayBeUnclean: true})
+		case hasFailed, hasRestarted:
 			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed})
 		}
 	}

@@ -36,9 +36,11 @@ type election struct {
 	position
 	oldLeader kafka.NodeID
 	hasFailed bool
-	noticedAt time.Time
-	attempts  int
-	isDone    bool
+	// mayBeUnclean is set unless the next leader is known to have been in sync. Any message may then have been committed.
+	mayBeUnclean bool
+	noticedAt    time.Time
+	attempts     int
+	isDone       bool
 }
 
 // losses holds the elections that have not been examined, and the results by old leader.
@@ -113,6 +115,7 @@ func (p *Prober) search(ctx context.Context, newLeader kafka.NodeID, elections [
 // discardedFrom returns the old leader's messages from the end of its epoch on, unless their loss is routine or harmless.
 func (p *Prober) discardedFrom(ctx context.Context, e *election, boundary int64, isLocal bool) readings.DiscardedRange {
 	found := readings.DiscardedRange{Topic: e.Topic, Partition: e.Number, First: boundary, Committed: max(0, e.watermark-boundary)}
+	found.MayBeUnclean = e.mayBeUnclean
 	end, resent := e.end, int64(0)
 	if isLocal && p.Disk != nil {
 		// A batch of a later epoch shows that the broker has already truncated its log, and follows the new leader.
@@ -121,15 +124,15 @@ func (p *Prober) discardedFrom(ctx context.Context, e *election, boundary int64,
 				return false
 			}
 			end = max(end, int64(h.NextOffset()))
-			// Idempotence requires acks=all, so that producer got no acknowledgment above the high watermark.
-			if h.ProducerID >= 0 {
+			// Idempotence requires acks=all, so that producer got no acknowledgment for what an in-sync replica lacks.
+			if h.ProducerID >= 0 && !e.mayBeUnclean {
 				resent += max(0, int64(h.NextOffset())-max(int64(h.BaseOffset), boundary, e.watermark))
 			}
 			return true
 		})
 	}
 	found.Last, found.Messages = end-1, end-boundary-resent
-	if found.Committed == 0 && (!e.hasFailed || kafka.IsStateTopic(e.Topic)) { // Kafka's coordinators wait for the high watermark too
+	if found.Committed == 0 && !e.mayBeUnclean && (!e.hasFailed || kafka.IsStateTopic(e.Topic)) { // Kafka's coordinators wait for the high watermark too
 		found.Messages = 0
 	}
 	return found

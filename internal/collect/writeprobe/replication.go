@@ -49,11 +49,7 @@ type active struct {
 func (r *round) follow(t tenure, end int64, hasGrown bool, now time.Time) {
 	a := r.active[t]
 	if a == nil && hasGrown && len(r.active) < maxActive {
-		if r.active == nil {
-			r.active = make(map[tenure]*active)
-		}
-		a = new(active)
-		r.active[t] = a
+		a = r.activate(t)
 	}
 	switch {
 	case a == nil:
@@ -64,6 +60,27 @@ func (r *round) follow(t tenure, end int64, hasGrown bool, now time.Time) {
 		}
 	case len(a.waiting) == 0 && now.Sub(a.writtenAt) > activeFor:
 		delete(r.active, t)
+	}
+}
+
+func (r *round) activate(t tenure) *active {
+	if r.active == nil {
+		r.active = make(map[tenure]*active)
+	}
+	r.active[t] = new(active)
+	return r.active[t]
+}
+
+// admit starts to measure a partition whose high watermark is late, if necessary in the place of one that has caught up. Otherwise, a large
+// broker would find it only on its second visit, or never.
+func (r *round) admit(t tenure, end int64) {
+	for other, a := range r.active {
+		if len(r.active) == maxActive && len(a.waiting) == 0 {
+			delete(r.active, other)
+		}
+	}
+	if len(r.active) < maxActive {
+		r.follow(t, end, true, time.Now())
 	}
 }
 
@@ -109,7 +126,9 @@ func (r *round) takeWatermarks(
 		watermark, isRead := watermarks[t.Partition]
 		isRead = isRead && watermark.Err == nil
 		if isRead {
-			r.advance(t, 0, watermark.Offset)
+			if before, _ := r.advance(t, 0, watermark.Offset); r.active[t] == nil && watermark.Offset < before.end {
+				r.admit(t, before.end)
+			}
 		}
 		a := r.active[t]
 		if a == nil || len(a.waiting) == 0 {
@@ -143,7 +162,7 @@ func (r *round) lacksReplicas(t tenure) bool {
 	return len(p.Isr) < needed || !isKnown
 }
 
-// checkFollowers asks the in-sync followers whether they have the oldest messages that are waiting. It returns nil if that is not due.
+// checkFollowers asks the in-sync followers whether they have the oldest messages that are waiting. It may return nil.
 func (r *round) checkFollowers(ctx context.Context, behind []tenure) *signals.Followers {
 	spacing := time.Duration(r.view.Image.Cluster().NumBrokers()) * followerSpacing
 	if time.Since(r.followersAt) < max(followersInterval-time.Second, spacing) {
@@ -167,11 +186,17 @@ func (r *round) checkFollowers(ctx context.Context, behind []tenure) *signals.Fo
 			sent := time.Now()
 			ends, err := r.brokerOf(id).LogEndsIn(backpressure.Timed(backpressure.Optional(ctx), &took), epochsOf(followed[id]))
 			// A follower that has been paused catches up before it responds, and one that had to rest has responded late before.
-			isLate := errors.Is(err, backpressure.ErrResting) || err == nil && max(took, time.Since(sent)/2) >= slow/2
+			isLate := errors.Is(err, backpressure.ErrResting) || isTimeout(err) || err == nil && max(took, time.Since(sent)/2) >= slow/2
 			return func() { r.judgeFollower(found, id, followed[id], ends, isLate) }
 		})
 	}
 	requests.Finish()
+	if found.Awaited == nil && found.Prompt != nil { // the leader is waiting for one that could not be asked
+		found.Awaited = slices.DeleteFunc(slices.Sorted(maps.Keys(followed)), func(id kafka.NodeID) bool { return slices.Contains(found.Prompt, id) })
+	}
+	if len(found.Awaited) == 0 { // the delay has ended in the meantime
+		return nil
+	}
 	return found
 }
 

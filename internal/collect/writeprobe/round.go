@@ -10,12 +10,10 @@ import (
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
-	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/signals"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/kafkaclient"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
-	"github.com/kraftside/kraftside/internal/requests/backpressure"
-	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/internal/requests/refusal"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -25,14 +23,13 @@ const (
 	maxActive = 100
 	maxSought = 100
 	activeFor = time.Minute
-	// A broker logs each denied topic. A round therefore has only firstSought partitions until the principal has been allowed one.
+	// A broker logs each denied topic. A round therefore seeks only firstSought partitions until none of them is denied, and none for
+	// denialPause after a denial.
 	firstSought = 3
 	deniedFor   = time.Hour
+	denialPause = 5 * time.Minute
 
 	slow = time.Duration(signals.SlowFrom * float64(time.Second))
-	// The local broker is probed locally every localInterval, for localFor after a slow response. Each probe opens a connection.
-	localInterval = 10 * time.Second
-	localFor      = 45 * time.Second
 )
 
 // probing is what one round of a broker leaves for the next.
@@ -41,11 +38,10 @@ type probing struct {
 	turn      int // the position of the next partition to seek
 	isAllowed bool
 	deniedAt  map[string]time.Time
-	// notBefore postpones the requests about partitions after a round in which all were denied.
+	// notBefore postpones the search for active partitions.
 	notBefore time.Time
 
-	slowAt, probedLocallyAt time.Time
-	followersAt             time.Time
+	probedLocallyAt, followersAt time.Time
 }
 
 // round is one measurement of one broker.
@@ -60,30 +56,24 @@ type round struct {
 }
 
 func (r *round) run(ctx context.Context) (signals.Reading, error) {
-	var local inflight.Set[struct{}]
-	r.startLocalProbe(ctx, &local)
 	sample := r.choose(time.Now())
 	ends, err := r.readEnds(ctx, sample)
 	if err == nil {
 		r.measureReplication(ctx, r.takeEnds(sample, ends, time.Now()))
 	}
-	local.Finish()
 	return signals.Reading{Values: r.values}, err
 }
 
 // choose returns the partitions of this round, sorted.
 func (r *round) choose(now time.Time) (sample []tenure) {
-	if now.Before(r.notBefore) {
-		return nil
-	}
 	maps.DeleteFunc(r.deniedAt, func(_ string, at time.Time) bool { return now.Sub(at) >= deniedFor })
 	led, limit := r.partitions(), firstSought
 	if r.isAllowed {
 		limit = maxSought
 	}
-	for i := 0; i < len(led) && len(sample) < limit; i++ {
+	for i := 0; i < len(led) && len(sample) < limit && !now.Before(r.notBefore); i++ {
 		r.turn = (r.turn + 1) % len(led)
-		if t := led[r.turn]; r.active[t] == nil && r.deniedAt[t.Topic].IsZero() {
+		if t := led[r.turn]; r.active[t] == nil && !r.isDenied(t.Topic, now) {
 			sample = append(sample, t)
 		}
 	}
@@ -96,6 +86,11 @@ func (r *round) choose(now time.Time) (sample []tenure) {
 	}
 	sorting.Func(sample, compareTenures)
 	return sample
+}
+
+func (r *round) isDenied(topic string, now time.Time) bool {
+	status := r.view.Traffic.Of(topic)
+	return !r.deniedAt[topic].IsZero() || status.Problem(now.UnixMilli()) == traffic.Denied
 }
 
 func compareTenures(a, b tenure) int {
@@ -116,57 +111,17 @@ func epochsOf(tenures []tenure) []logends.Epoch {
 	return epochs
 }
 
-// readEnds also measures the response time. The request waits in the same queues as a Produce request.
+// readEnds also measures the response time.
 func (r *round) readEnds(ctx context.Context, sample []tenure) (ends map[lag.Partition]logends.Offset, err error) {
-	var took time.Duration
-	timed, own := backpressure.Timed(ctx, &took), watchStalls(r.noteSilence)
-	if len(sample) > 0 {
-		ends, err = r.broker.LogEndsIn(timed, epochsOf(sample))
-	} else {
-		_, err = kafkaclient.APIVersions(timed, r.requestor)
-	}
-	took, isReliable := own.deduct(took)
-	if err != nil {
-		r.noteSilence()
-		return nil, err
-	}
-	r.Readings.Update(r.id, func(n *readings.Node) { n.SilentSince = 0 })
-	if isReliable {
-		r.values = append(r.values, signals.Value{Kind: signals.ResponseTime, Value: took.Seconds()})
-	}
-	if isReliable && took >= slow {
-		r.slowAt = time.Now()
-	}
-	return ends, nil
-}
-
-// noteSilence notes that the broker is not responding now.
-func (r *round) noteSilence() {
-	r.Readings.Update(r.id, func(n *readings.Node) {
-		if n.SilentSince == 0 {
-			n.SilentSince = time.Now().UnixMilli()
+	err = r.timeResponse(ctx, func(ctx context.Context) (err error) {
+		if len(sample) > 0 {
+			ends, err = r.broker.LogEndsIn(ctx, epochsOf(sample))
+		} else {
+			_, err = kafkaclient.APIVersions(ctx, r.requestor)
 		}
+		return err
 	})
-}
-
-// startLocalProbe runs beside the request to the advertised address. After a slow response, it would miss the pause that caused it.
-func (r *round) startLocalProbe(ctx context.Context, in *inflight.Set[struct{}]) {
-	isDue := time.Since(r.slowAt) < localFor && time.Since(r.probedLocallyAt) >= localInterval-time.Second
-	if !isDue || r.ProbeLocally == nil || r.id != r.view.NodeID {
-		return
-	}
-	r.probedLocallyAt = time.Now()
-	in.Start(struct{}{}, func() func() {
-		own := watchStalls(func() {})
-		ctx, clock := inflight.StartClock(ctx)
-		hasResponded := r.ProbeLocally(ctx)
-		took, isReliable := own.deduct(clock.Elapsed())
-		return func() {
-			if hasResponded && isReliable {
-				r.values = append(r.values, signals.Value{Kind: signals.LocalResponseTime, Value: took.Seconds()})
-			}
-		}
-	})
+	return ends, err
 }
 
 // takeEnds notes the log end offsets, and returns the partitions whose high watermark is not known to have reached them.
@@ -182,15 +137,15 @@ func (r *round) takeEnds(sample []tenure, ends map[lag.Partition]logends.Offset,
 			delete(r.active, t)
 			continue
 		}
-		r.isAllowed = true
+		r.isAllowed = r.isAllowed || r.active[t] == nil
 		before, wasKnown := r.advance(t, end.Offset, 0)
 		r.follow(t, end.Offset, wasKnown && end.Offset > before.end, now)
 		if before.watermark < end.Offset && (r.active[t] != nil || !wasKnown || end.Offset > before.end) {
 			behind = append(behind, t)
 		}
 	}
-	if denied > 0 && !r.isAllowed {
-		r.notBefore = now.Add(deniedFor / 12)
+	if denied > 0 {
+		r.isAllowed, r.notBefore = false, now.Add(denialPause)
 	}
 	return behind
 }

@@ -5,28 +5,23 @@ import (
 	"time"
 )
 
-const (
-	// stallStep is how often the process checks that it is running, while it waits for a response.
-	stallStep = 100 * time.Millisecond
-	// silentAfter is when a response counts as overdue.
-	silentAfter = time.Second
-)
+// stallStep is how often the process checks that it is running, while it waits for a response.
+const stallStep = 100 * time.Millisecond
 
 // stalls measures for how long this process does not run, because it is throttled, paused or short of CPU time. That time must not be
 // blamed on a broker. A prompt response costs no wakeup.
 type stalls struct {
-	mu         sync.Mutex
-	timer      *time.Timer // nil once it has been stopped
-	began, due time.Time
-	lost       time.Duration
+	mu    sync.Mutex
+	timer *time.Timer // nil once it has been stopped
+	due   time.Time
+	lost  time.Duration
 }
 
-// watchStalls starts measuring. It calls onOverdue once, if the process has run for silentAfter before deduct is called.
-func watchStalls(onOverdue func()) *stalls {
-	s := &stalls{began: time.Now(), due: time.Now().Add(stallStep)}
+// watchStalls starts measuring. Until deduct is called, it passes the time lost so far to onStep at each check.
+func watchStalls(onStep func(lost time.Duration)) *stalls {
+	s := &stalls{due: time.Now().Add(stallStep)}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	onOverdue = sync.OnceFunc(onOverdue)
 	s.timer = time.AfterFunc(stallStep, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -35,9 +30,7 @@ func watchStalls(onOverdue func()) *stalls {
 		}
 		s.lost, s.due = s.lost+max(0, time.Since(s.due)), time.Now().Add(stallStep)
 		s.timer.Reset(stallStep)
-		if time.Since(s.began)-s.lost >= silentAfter {
-			onOverdue()
-		}
+		onStep(s.lost)
 	})
 	return s
 }

@@ -9,7 +9,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/collect/batchheaders"
@@ -17,7 +16,6 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/signals"
-	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -31,7 +29,7 @@ const (
 
 // Prober publishes the protocol's signals and the discarded messages as readings.
 type Prober struct {
-	Client   *kgo.Client
+	Broker   func(kafka.NodeID) kmsg.Requestor
 	View     func() *pipeline.View
 	Readings *readings.Registry
 	// Disk reads the local broker's logs. It is nil if they are not mounted.
@@ -49,7 +47,7 @@ type Prober struct {
 // Measurement returns the rounds of probing.
 func (p *Prober) Measurement() *schedule.Measurement {
 	p.poll = schedule.Poll[signals.Reading]{
-		Client: p.Client, Timeout: roundTimeout, Backoff: schedule.Backoff{First: interval, Max: 6 * interval},
+		Broker: p.Broker, Timeout: roundTimeout, Backoff: schedule.Backoff{First: interval, Max: 6 * interval},
 		Targets: p.targets, Request: p.probe, Handle: p.publish,
 	}
 	stop := func() {
@@ -88,13 +86,13 @@ func (p *Prober) probe(ctx context.Context, to kmsg.Requestor, id kafka.NodeID) 
 	return r.run(ctx)
 }
 
-func (p *Prober) publish(t schedule.Target, r signals.Reading, err error) {
-	if err == nil && len(r.Values) > 0 {
+func (p *Prober) publish(t schedule.Target, r signals.Reading, _ error) {
+	if len(r.Values) > 0 {
 		r.Origin, r.At = signals.Protocol, time.Now().UnixMilli()
 		p.Readings.Publish(t.Broker, r)
 	}
 }
 
 func (p *Prober) brokerOf(id kafka.NodeID) *logends.Broker {
-	return logends.NewBroker(id, backpressure.Broker(p.Client, id))
+	return logends.NewBroker(id, p.Broker(id))
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -32,6 +33,20 @@ func (h *holdup) worst() (seconds float64, since int64) {
 		}
 	}
 	return seconds, since
+}
+
+// queueTime returns how long messages wait in their producers because of a broker's holdup, in seconds, or 0 if that is not known. That is
+// the batch age on an affected leader, if it has risen with the holdup and is no longer than it. A backfill has older messages.
+func (d *diagnosis) queueTime(h *holdup) (seconds float64) {
+	_, since := h.worst()
+	since -= engine.FencingDelay
+	for _, id := range append(slices.Collect(maps.Keys(h.leaders)), d.broker()) {
+		age := d.View.Readings.Signals(subject.OfBroker(id), d.Now).Of(signals.BatchAge)
+		if age != nil && age.AbnormalSince >= since && age.Level.Value*second <= float64(d.Now-since) {
+			seconds = max(seconds, age.Level.Value)
+		}
+	}
+	return seconds
 }
 
 // holdups is computed once.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
@@ -51,6 +52,10 @@ func (d *diagnosis) checkWritesLost() {
 	}
 	if len(ranges) > named {
 		text.Detail = "Others include " + humanize.And(ranges[named:]) + "."
+	}
+	if slices.ContainsFunc(lost.Ranges, func(r readings.DiscardedRange) bool { return r.MayBeUnclean }) {
+		text.Impact = "The new leader was not known to be in sync, so they may be lost even with acks=all."
+		text.Remedy = "Compare those offsets with the messages' source, and resend what is missing."
 	}
 	if lost.Committed > 0 {
 		f.Severity = engine.Critical

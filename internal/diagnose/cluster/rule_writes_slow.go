@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -21,37 +22,55 @@ var _ = defineForBroker(rule{
 	Needs: engine.Health, Alert: engine.Alerting{SparesPartitions: true}, Was: "held up writes{for}",
 	Check: (*diagnosis).checkWritesSlow,
 	Manual: engine.Manual{
-		Meaning: "A broker holds up writes. This is critical from 15 s, which is half of the default `request.timeout.ms`, from the " +
-			"broker's `max-write-delay`, or if two groups have stopped with it. It is informational for 2 min after a restart.",
+		Meaning: "A broker holds up writes. This is critical from 10 s, which is a third of the default `request.timeout.ms`, if messages " +
+			"queue in their producers for 1 min, from the broker's `max-write-delay`, or if two groups have stopped with it. It is informational for 2 min after a restart.",
 		Evidence: "Its response time, or the replication delay of a leader that waits for it, is [high](signals.md).",
 		Confirm:  "The producers' `request-latency-avg` has risen.",
 		Fix:      "Relieve the resource that the finding names. Otherwise, check the broker's garbage collection, CPU, disk and network.",
 	},
 })
 
-// nearTimeout is half of the clients' default request.timeout.ms, in seconds.
-const nearTimeout = 15
+// These delays are in seconds.
+const (
+	// nearTimeout is a third of the clients' default request.timeout.ms. kraftside's own requests time out soon after it.
+	nearTimeout = 10
+	// nearDeliveryTimeout is half of the default delivery.timeout.ms.
+	nearDeliveryTimeout = 60
+	// hurtsGroups is the least delay that may explain a group's problem.
+	hurtsGroups = 2
+)
 
 func (d *diagnosis) checkWritesSlow() {
 	id, c := d.broker(), d.cluster
 	h := d.holdups()[id]
-	if s := d.sight(); h == nil || c.isDown(id) || d.OutdatedMetadata || s.isQuorumLost || s.isAllDown {
+	// A very slow broker keeps missing its heartbeats, so a short outage does not end the finding.
+	isGone := c.isDown(id) && d.Now-c.Stops[id].Latest > engine.FencingDelay
+	if s := d.sight(); h == nil || isGone || d.OutdatedMetadata || s.isQuorumLost || s.isAllDown {
 		return
 	}
 	seconds, since := h.worst()
 	f := engine.Finding{Severity: engine.Warning, Since: since, SinceIsBound: true, Clause: d.Subject.String() + " is slow"}
 	text := wording.Diagnosis{Impact: d.describeDelayedTopics(&f, h)}
-	waits := "Writes have been slow" + d.lasting(&engine.Finding{Since: since}) + ": they wait about " + signals.Seconds.Format(seconds)
+	waits := "Writes have been slow" + d.lasting(&engine.Finding{Since: since}) + ": requests wait " + describeWait(seconds)
 	if text.Summary = waits + " for " + d.Subject.String(); !h.isLocated {
 		f.Clause, text.Summary = "replication is slow", waits+" to be replicated from "+d.Subject.String()
 	}
 	d.explainHoldup(h, &text)
 
+	queued := d.queueTime(h)
+	if queued > 0 {
+		text.Impact = engine.JoinSentences("Messages also queue in the producers, for about "+signals.Seconds.Format(queued)+".", text.Impact)
+	}
 	objective, stopped := d.GroupRules.MaxWriteDelay(id), c.groupsStoppedBy(id)
+	if seconds < hurtsGroups {
+		stopped = nil
+	}
 	switch {
 	case seconds >= nearTimeout:
 		f.Severity, text.Impact = engine.Critical, engine.JoinSentences(text.Impact, "By default, requests time out after 30 s.")
-	case objective > 0 && seconds >= objective.Seconds():
+	case queued >= nearDeliveryTimeout:
+		f.Severity, text.Impact = engine.Critical, engine.JoinSentences(text.Impact, "By default, producers give up after 2 min.")
+	case objective > 0 && seconds+queued >= objective.Seconds():
 		f.Severity = engine.Critical
 		text.Impact = engine.JoinSentences(text.Impact, "The objective is at most "+humanize.Duration(objective)+".")
 	case len(stopped) >= minStoppedGroups:
@@ -62,6 +81,13 @@ func (d *diagnosis) checkWritesSlow() {
 	f.Groups, f.MoreGroups = stopped[:min(len(stopped), engine.MaxNamedVictims)], len(stopped) >= engine.MaxNamedVictims
 	f.Reach = d.reachOfHoldup(h, f.Severity)
 	d.Add(f, text)
+}
+
+func describeWait(seconds float64) string {
+	if seconds >= nearTimeout {
+		return "at least " + signals.Seconds.Format(math.Floor(seconds))
+	}
+	return "about " + signals.Seconds.Format(seconds)
 }
 
 // isWarmingUp reports whether a delay has begun with a restart, after which a broker has cold caches and catches up on its replicas.
@@ -78,13 +104,16 @@ func (d *diagnosis) isWarmingUp(since int64) bool {
 
 func (d *diagnosis) reachOfHoldup(h *holdup, severity engine.Severity) (r engine.Reach) {
 	id := d.broker()
+	seconds, since := h.worst()
 	// An overloaded cluster is one problem, and so are the outage and the slowness of one broker.
 	r.Finding = func(effect *engine.Finding) bool { return effect.Kind == writesSlow }
 	r.ResultsFrom = func(cause *engine.Finding) bool {
-		isRelated := !h.isLocated || cause.Brokers == nil || slices.Contains(cause.Brokers, id)
-		return severity == engine.Critical && isRelated && !cause.Rule.Alert.SparesPartitions && cause.Rule.Rank < writesSlow.Rule().Rank
+		root := cause.Root()
+		beganTogether := max(root.Since-since, since-root.Since) <= engine.RoutineOutage
+		isRelated := slices.Contains(root.Brokers, id) || beganTogether && (!h.isLocated || root.Brokers == nil)
+		return severity == engine.Critical && isRelated && !root.Rule.Alert.SparesPartitions && root.Rule.Rank < writesSlow.Rule().Rank
 	}
-	if severity != engine.Info && d.isReporterInformed() {
+	if severity != engine.Info && seconds >= hurtsGroups && d.isReporterInformed() {
 		r.Group = func(g *pipeline.Group, _ *engine.Finding) bool { return d.needsBroker(g, id) }
 	}
 	return r
@@ -99,9 +128,9 @@ func (d *diagnosis) describeDelayedTopics(f *engine.Finding, h *holdup) string {
 	}
 	switch topics = slices.DeleteFunc(topics, kafka.IsStateTopic); {
 	case h.response != nil:
-		return "So do its other requests, such as fetches and commits."
+		return "This delays producers, consumers and commits."
 	case len(topics) > 0:
-		return "This delays consumers, and producers with acks=all, of at least " + nameTopics(topics) + "."
+		return "This delays consumers, and producers with acks=all, including those of " + nameTopics(topics) + "."
 	}
 	return "This delays consumers, and producers with acks=all."
 }
@@ -131,8 +160,8 @@ func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) {
 	all := d.View.Readings.Signals(d.Subject, d.Now)
 	var clauses, fixes, supporting []string
 	for _, r := range resources {
-		// A disk that all brokers share, or a limit that they all have, says nothing about this one.
-		if s := all.Of(r.kind); h.isLocated && s != nil && (s.IsAboveOthers || s.AbnormalSince != 0 && s.Others == nil) {
+		// A level that all brokers have always had says nothing about this one.
+		if s := all.Of(r.kind); h.isLocated && s != nil && (s.IsAboveOthers || s.AbnormalSince != 0 && (s.Others == nil || s.Usual != nil)) {
 			clauses, fixes = append(clauses, r.clause), append(fixes, r.fix)
 			supporting = append(supporting, signals.DescribeHigh(signals.Statuses{*s}.ToAPI(), d.Now)...)
 		}
@@ -145,6 +174,9 @@ func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) {
 		text.Evidence = "Probably because " + humanize.And(clauses) + ". " + strings.Join(supporting, " ")
 		text.Remedy = strings.Join(fixes, " ")
 		text.Note(d.describeLocation(h, all))
+	case h.response != nil && isPromptLocally(all):
+		text.Evidence = engine.JoinSentences("The cause is unknown.", d.describeLocation(h, all))
+		text.Remedy = "Check the network, and any proxy, in front of its advertised address."
 	case h.isLocated:
 		text.Evidence = engine.JoinSentences("The cause is unknown.", d.describeLocation(h, all))
 		text.Remedy = "Check its garbage collection pauses, CPU, disk and network."
@@ -155,12 +187,17 @@ func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) {
 	text.Note(high...)
 }
 
+func isPromptLocally(all signals.Statuses) bool {
+	local := all.Of(signals.LocalResponseTime)
+	return local != nil && local.Peak < signals.SlowFrom/2
+}
+
 func (d *diagnosis) describeLocation(h *holdup, all signals.Statuses) string {
 	var sentences []string
 	if h.response != nil {
 		responds := "It responds in " + signals.Seconds.Format(h.response.Level.Value)
-		if local := all.Of(signals.LocalResponseTime); local != nil && local.Peak < signals.SlowFrom/2 {
-			responds += ", but in " + signals.Seconds.Format(local.Level.Value) + " on its own host"
+		if isPromptLocally(all) {
+			responds += ", but in " + signals.Seconds.Format(all.Of(signals.LocalResponseTime).Level.Value) + " on its own host"
 		} else if h.response.Others != nil {
 			responds += ", and the other brokers in " + signals.Seconds.Format(*h.response.Others)
 		}

@@ -25,14 +25,17 @@ var _ = define(rule{
 		Evidence:    "Its [batch age](signals.md) is high, and its byte rate per broker is about that of a `producer_byte_rate` quota.",
 		Confirm:     "The producers' `produce-throttle-time-avg` is above zero.",
 		Fix:         "Raise the quota, or make the producers write less.",
-		FalseAlarms: "A backfill at that rate looks the same.",
+		FalseAlarms: "A backfill of the last minutes at that rate looks the same.",
 	},
 })
+
+// longestWait is twice librdkafka's default delivery timeout, in seconds. Older messages belong to a backfill.
+const longestWait = 600
 
 func (d *diagnosis) checkWritesDelayed() {
 	all := d.View.Readings.Signals(d.Subject, d.Now)
 	age, bytes := all.Of(signals.BatchAge), all.Of(signals.WrittenBytes)
-	if age == nil || bytes == nil || age.AbnormalSince == 0 {
+	if age == nil || bytes == nil || age.AbnormalSince == 0 || age.Level.Value > longestWait {
 		return
 	}
 	perBroker := bytes.Level.Value / float64(max(1, bytes.Brokers))

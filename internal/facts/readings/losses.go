@@ -22,6 +22,8 @@ type DiscardedRange struct {
 	// Messages omits those that an idempotent producer is known to resend. Committed is as in Discarded.
 	Messages  int64 `json:"messages"`
 	Committed int64 `json:"committed,omitempty"`
+	// MayBeUnclean is set unless the new leader is known to have been in sync.
+	MayBeUnclean bool `json:"mayBeUnclean,omitempty"`
 }
 
 // DiscardedFor is how long Discarded is published after its last election, in milliseconds.

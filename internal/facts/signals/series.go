@@ -16,6 +16,8 @@ const (
 	maxRecent = 9
 	// minHarm is how far apart the high measurements of a delay must be, because a leader election or a long pause delays writes once.
 	minHarm = 20 * second
+	// recovered is the number of normal measurements in a row that end a delay.
+	recovered = 5
 	// alwaysSlow is the delay in seconds that no gradual change makes normal. It is the lowest objective that a user can set.
 	alwaysSlow = 1
 	// normalMinutes is the number of normal minutes of which the usual value is the median, and learningMinutes the fewest.
@@ -61,9 +63,10 @@ func (s *series) add(d *Definition, at int64, v Value) {
 	for len(s.recent) > maxRecent || len(s.recent) > minRecent && s.recent[0].at <= at-window {
 		s.recent = s.recent[1:]
 	}
+	previous := s.level
 	s.level = medianOf(s.recent)
 	s.record(at, v.Value)
-	s.detect(d)
+	s.detect(d, previous)
 	s.pressure.update(at, s.level, s.growth())
 }
 
@@ -85,9 +88,9 @@ func (s *series) record(at int64, value float64) {
 }
 
 // detect compares the signal with its own past.
-func (s *series) detect(d *Definition) {
+func (s *series) detect(d *Definition, previous Value) {
 	usual, isKnown := s.usual()
-	if !isKnown && !d.isHarm() {
+	if !isKnown && !d.isHarm() && d.Kind != CPUThrottling { // which is never normal at first
 		return
 	}
 	threshold := d.threshold(usual)
@@ -96,17 +99,20 @@ func (s *series) detect(d *Definition) {
 	}
 	// A signal near the threshold must not flap, and one whose usual value is near it must still recover.
 	high, stillHigh := s.recentFrom(threshold), s.recentFrom((usual+threshold)/2)
-	hasRisen := len(high) > 1 && s.level.Value >= threshold && (!d.isHarm() || high[len(high)-1].at-high[0].at >= minHarm)
+	isHighNow := len(stillHigh) > 0 && stillHigh[len(stillHigh)-1].at == s.at
+	hasRisen := len(high) > 1 && s.level.Value >= threshold && (!d.isHarm() || isHighNow && high[len(high)-1].at-high[0].at >= minHarm)
 	switch {
 	case s.abnormalSince == 0 && hasRisen:
 		s.abnormalSince = high[0].at
-	case len(stillHigh) < 2:
+	case len(stillHigh) < 2, len(s.recent) > recovered && stillHigh[len(stillHigh)-1].at < s.recent[len(s.recent)-recovered].at:
 		s.abnormalSince = 0
 	case s.abnormalSince != 0 && !d.isHarm() && s.at-s.abnormalSince >= longestHold:
 		s.abnormalSince, s.Normal = 0, nil
 	}
 	if s.abnormalSince != 0 && d.isHarm() {
-		s.level = medianOf(stillHigh)
+		if s.level = medianOf(stillHigh); !isHighNow && previous.Value < s.level.Value { // the lowest ones may have expired first
+			s.level = previous
+		}
 	}
 	s.isTainted = s.isTainted || s.abnormalSince != 0 || s.recent[len(s.recent)-1].Value.Value >= threshold
 }

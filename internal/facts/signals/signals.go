@@ -90,6 +90,9 @@ var Definitions = []Definition{
 // value, and a fault never becomes its new normal.
 func (d *Definition) isHarm() bool { return d.Origin == Protocol }
 
+// IsDelay reports whether a kind, which may be unknown, is a delay that the probes measure.
+func (k Kind) IsDelay() bool { return indexOf(k) >= 0 && Definitions[indexOf(k)].isHarm() }
+
 // IsAdditive reports whether the signal of a whole is the sum of its parts, rather than the highest of them.
 func (d *Definition) IsAdditive() bool { return d.Unit == PerSecond || d.Unit == BytesPerSecond }
 

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -103,13 +104,16 @@ func checkSlowness(t *testing.T, w *world, cause string, p *producer) {
 		if reportedAfter[level] == 0 {
 			reportedAfter[level] = time.Since(began)
 		}
-		if !assert.Equal(t, fmt.Sprint(faulty), all[i].Subject.Name, "%s: %s", level, all[i].Summary) {
+		isLocated := strings.Contains(all[i].Summary, " for broker ")
+		if isLocated && !assert.Equal(t, fmt.Sprint(faulty), all[i].Subject.Name, "%s: %s", level, all[i].Summary) {
 			w.show(t, level, "explain", "--cluster")
+			return true
 		}
-		return time.Since(began) > time.Minute
+		return isLocated && time.Since(began) > time.Minute
 	})
 	for level, s := range w.observers {
-		out := w.show(t, level, "explain", "--broker", fmt.Sprint(faulty))
+		w.show(t, level, "explain", "--broker", fmt.Sprint(faulty))
+		out := w.show(t, level, "explain", "--broker", fmt.Sprint(faulty), "-o", "wide")
 		assert.Contains(t, out, fmt.Sprint("for broker ", faulty), level)
 		named := ""
 		if found := regexp.MustCompile(`Probably because ([^.]+)\.`).FindStringSubmatch(out); found != nil {
@@ -120,7 +124,6 @@ func checkSlowness(t *testing.T, w *world, cause string, p *producer) {
 		}
 		t.Logf("%s: reported after %.0f s; measured %.2f s, true %.2f s", level, reportedAfter[level].Seconds(), measuredDelay(t, w, s), p.latency().Seconds())
 	}
-	w.show(t, withDirs, "explain", "--broker", fmt.Sprint(faulty), "-o", "wide")
 }
 
 // measuredDelay returns the highest delay of any broker, in seconds.

@@ -1,0 +1,87 @@
+package writeprobe
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/signals"
+	"github.com/kraftside/kraftside/internal/requests/backpressure"
+	"github.com/kraftside/kraftside/internal/requests/inflight"
+)
+
+// This file measures a broker's response time. Any request waits in the same queues as a Produce request.
+
+const (
+	// silentAfter is when a response counts as overdue.
+	silentAfter = time.Second
+	// localInterval is the least time between two local probes, each of which opens a connection.
+	localInterval = 10 * time.Second
+)
+
+// timeResponse sends a request. If that times out, its duration is a lower bound of the response time.
+func (r *round) timeResponse(ctx context.Context, request func(context.Context) error) error {
+	var local localProbe
+	var took time.Duration
+	clocked, clock := inflight.StartClock(ctx)
+	own := watchStalls(func(lost time.Duration) {
+		switch waited := clock.Elapsed() - lost; {
+		case waited >= silentAfter:
+			r.noteSilence()
+		case waited >= slow/2:
+			r.startLocalProbe(ctx, &local)
+		}
+	})
+	err := request(backpressure.Timed(clocked, &took))
+	endedAt := time.Now()
+	if err != nil && backpressure.HasReachedBroker(err) && isTimeout(err) {
+		took = clock.Elapsed()
+	}
+	took, isReliable := own.deduct(took)
+	if err == nil {
+		r.Readings.Update(r.id, func(n *readings.Node) { n.SilentSince = 0 })
+	} else {
+		r.noteSilence()
+	}
+	if isReliable && (err == nil || took >= slow) {
+		r.values = append(r.values, signals.Value{Kind: signals.ResponseTime, Value: took.Seconds()})
+	}
+	// A prompt local response says something only if the broker has not just recovered.
+	if local.Wait(); local.isValid && (local.took >= slow/2 || endedAt.Sub(local.endedAt) >= slow/2) {
+		r.values = append(r.values, signals.Value{Kind: signals.LocalResponseTime, Value: local.took.Seconds()})
+	}
+	return err
+}
+
+func isTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }
+
+// noteSilence notes that the broker is not responding now.
+func (r *round) noteSilence() {
+	r.Readings.Update(r.id, func(n *readings.Node) { n.SilentSince = cmp.Or(n.SilentSince, time.Now().UnixMilli()) })
+}
+
+// localProbe is a request to the local broker, which is sent while one to its advertised address is overdue.
+type localProbe struct {
+	sync.WaitGroup
+	took    time.Duration
+	endedAt time.Time
+	isValid bool
+}
+
+func (r *round) startLocalProbe(ctx context.Context, p *localProbe) {
+	if r.ProbeLocally == nil || r.id != r.view.NodeID || time.Since(r.probedLocallyAt) < localInterval-time.Second {
+		return
+	}
+	r.probedLocallyAt = time.Now()
+	p.Go(func() {
+		own := watchStalls(func(time.Duration) {})
+		ctx, clock := inflight.StartClock(ctx)
+		hasResponded := r.ProbeLocally(ctx)
+		took, isReliable := own.deduct(clock.Elapsed())
+		p.took, p.endedAt, p.isValid = took, time.Now(), isReliable && (hasResponded || took >= slow)
+	})
+}

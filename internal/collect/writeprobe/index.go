@@ -36,6 +36,9 @@ type leader struct {
 	mu        sync.Mutex
 	led       []tenure // sorted, and never modified
 	positions map[tenure]position
+	// silentSince is as in readings.Node. isPresumedFailed is set once presumeFailed has acted on it.
+	silentSince      time.Time
+	isPresumedFailed bool
 
 	probing // belongs to the round that is under way
 }
@@ -123,6 +126,36 @@ func (l *leader) replace(led []tenure, before, after *image.MetadataImage) (ende
 	}
 	l.led, l.positions = led, kept
 	return ended
+}
+
+// presumeFailed returns all tenures of a broker that has been silent for long enough to be fenced, once. A sidecar that reads its broker's
+// copy of the metadata log does not see that, and the broker truncates its logs as soon as it returns.
+func (l *leader) presumeFailed(now time.Time) (ended []election) {
+	const sessionTimeout = 9 * time.Second // the default
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.silentSince.IsZero() || now.Sub(l.silentSince) < sessionTimeout || l.isPresumedFailed {
+		return nil
+	}
+	l.isPresumedFailed = true
+	for _, t := range l.led {
+		ended = append(ended, election{tenure: t, position: l.positions[t], oldLeader: l.id, hasFailed: true})
+	}
+	return ended
+}
+
+// setSilent notes whether the broker responds, and returns since when it has not, in Unix milliseconds, or 0.
+func (l *leader) setSilent(isSilent bool) (since int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !isSilent {
+		l.silentSince, l.isPresumedFailed = time.Time{}, false
+		return 0
+	}
+	if l.silentSince.IsZero() {
+		l.silentSince = time.Now()
+	}
+	return l.silentSince.UnixMilli()
 }
 
 // find reads the partition from an image, and reports whether it exists there.

@@ -24,7 +24,7 @@ import (
 const (
 	// maxSearched limits the partitions of one request, and maxAttempts the requests about one partition.
 	maxSearched = 2000
-	maxAttempts = 6
+	maxAttempts = 12
 	// leaderlessFor is how long an election is awaited.
 	leaderlessFor = 24 * time.Hour
 	maxRanges     = 10
@@ -47,6 +47,8 @@ type election struct {
 type losses struct {
 	pending []*election
 	found   map[kafka.NodeID]*readings.Discarded
+	// reported holds the tenures with a loss, because a presumed election is noticed again in the metadata.
+	reported map[tenure]bool
 }
 
 func (l *losses) suspect(ended []election, now time.Time) {
@@ -64,11 +66,11 @@ func (p *Prober) searchLosses(ctx context.Context, v *pipeline.View, now time.Ti
 	p.losses.pending = slices.DeleteFunc(p.losses.pending, func(e *election) bool {
 		hasEvidence := e.end > 0 || p.Disk != nil && e.oldLeader == v.NodeID
 		isOver := e.isDone || e.attempts == maxAttempts || now.Sub(e.noticedAt) > leaderlessFor
-		if isOver || !hasEvidence || !e.find(v.Image, &state) {
+		if isOver || !hasEvidence || p.losses.reported[e.tenure] || !e.find(v.Image, &state) {
 			return true
 		}
-		if state.Leader != kafka.NoNode && len(byLeader[state.Leader]) < maxSearched && !isListed[e.Partition] {
-			byLeader[state.Leader], isListed[e.Partition] = append(byLeader[state.Leader], e), true
+		if to := e.nextLeader(&state); to != kafka.NoNode && len(byLeader[to]) < maxSearched && !isListed[e.Partition] {
+			byLeader[to], isListed[e.Partition] = append(byLeader[to], e), true
 		}
 		return false
 	})
@@ -82,6 +84,19 @@ func (p *Prober) searchLosses(ctx context.Context, v *pipeline.View, now time.Ti
 			p.Readings.Update(id, func(n *readings.Node) { n.Discarded = nil })
 		}
 	}
+}
+
+// nextLeader returns the broker to ask, or kafka.NoNode. If the metadata does not show the election, the other in-sync replicas take turns.
+// Only a leader responds with an offset.
+func (e *election) nextLeader(p *image.Partition) kafka.NodeID {
+	if p.LeaderEpoch != e.Epoch.Epoch {
+		return p.Leader
+	}
+	others := slices.DeleteFunc(slices.Clone(p.Isr), func(id kafka.NodeID) bool { return id == e.oldLeader })
+	if len(others) == 0 {
+		return kafka.NoNode
+	}
+	return others[e.attempts%len(others)]
 }
 
 // search reads only the fields of the elections that never change. The function that it returns updates the others.
@@ -104,8 +119,8 @@ func (p *Prober) search(ctx context.Context, newLeader kafka.NodeID, elections [
 	}
 	return func() {
 		for i, e := range elections {
-			if !e.isDone && ranges[i].Messages > 0 {
-				p.report(e.oldLeader, ranges[i])
+			if !p.losses.reported[e.tenure] && ranges[i].Messages > 0 {
+				p.report(e, ranges[i])
 			}
 			e.attempts, e.isDone = e.attempts+1, e.isDone || isDone[i]
 		}
@@ -138,8 +153,12 @@ func (p *Prober) discardedFrom(ctx context.Context, e *election, boundary int64,
 	return found
 }
 
-func (p *Prober) report(oldLeader kafka.NodeID, r readings.DiscardedRange) {
-	now := time.Now().UnixMilli()
+func (p *Prober) report(e *election, r readings.DiscardedRange) {
+	if p.losses.reported == nil || len(p.losses.reported) == maxInAll {
+		p.losses.reported = make(map[tenure]bool)
+	}
+	p.losses.reported[e.tenure] = true
+	oldLeader, now := e.oldLeader, time.Now().UnixMilli()
 	d := *cmp.Or(p.losses.found[oldLeader], &readings.Discarded{Since: now})
 	d.At, d.Messages, d.Committed, d.Partitions = now, d.Messages+r.Messages, d.Committed+r.Committed, d.Partitions+1
 	d.Ranges = append(slices.Clone(d.Ranges), r)

@@ -16,7 +16,6 @@ import (
 	"github.com/kraftside/kraftside/internal/platform/pause"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
-	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/kafka"
 )
 
@@ -179,20 +178,17 @@ func (r *round) checkFollowers(ctx context.Context, behind []tenure) *signals.Fo
 		}
 	}
 	found := new(signals.Followers)
-	var requests inflight.Set[kafka.NodeID]
+	prompt, known := r.askFollowers(ctx, followed)
 	for _, id := range slices.Sorted(maps.Keys(followed)) {
-		requests.Start(id, func() func() {
-			var took time.Duration
-			sent := time.Now()
-			ends, err := r.brokerOf(id).LogEndsIn(backpressure.Timed(backpressure.Optional(ctx), &took), epochsOf(followed[id]))
-			// A follower that has been paused catches up before it responds, and one that had to rest has responded late before.
-			isLate := errors.Is(err, backpressure.ErrResting) || isTimeout(err) || err == nil && max(took, time.Since(sent)/2) >= slow/2
-			return func() { r.judgeFollower(found, id, followed[id], ends, isLate) }
-		})
+		switch {
+		case prompt[id]:
+			found.Prompt = append(found.Prompt, id)
+		case known[id]:
+			found.Awaited = append(found.Awaited, id)
+		}
 	}
-	requests.Finish()
 	if found.Awaited == nil && found.Prompt != nil { // the leader is waiting for one that could not be asked
-		found.Awaited = slices.DeleteFunc(slices.Sorted(maps.Keys(followed)), func(id kafka.NodeID) bool { return slices.Contains(found.Prompt, id) })
+		found.Awaited = slices.DeleteFunc(slices.Sorted(maps.Keys(followed)), func(id kafka.NodeID) bool { return prompt[id] })
 	}
 	if len(found.Awaited) == 0 { // the delay has ended in the meantime
 		return nil
@@ -200,22 +196,45 @@ func (r *round) checkFollowers(ctx context.Context, behind []tenure) *signals.Fo
 	return found
 }
 
-// judgeFollower omits a follower that could not be asked.
-func (r *round) judgeFollower(
-	found *signals.Followers, id kafka.NodeID, followed []tenure, ends map[lag.Partition]logends.Offset, isLate bool,
-) {
-	isKnown, isBehind := false, false
-	for _, t := range followed {
-		if end, isRead := ends[t.Partition]; isRead && end.Err == nil {
-			isKnown, isBehind = true, isBehind || end.Offset < r.active[t].waiting[0].Offset
+// askFollowers returns the followers that have the messages, and those about which that is known. One that responds late counts as
+// lacking them, because a paused broker catches up before it responds. The round does not wait for it, so that the log end offsets stay
+// current in case the leader fails.
+func (r *round) askFollowers(ctx context.Context, followed map[kafka.NodeID][]tenure) (prompt, known map[kafka.NodeID]bool) {
+	type response struct {
+		from kafka.NodeID
+		ends map[lag.Partition]logends.Offset
+		err  error
+	}
+	responses := make(chan response, len(followed))
+	prompt, known = make(map[kafka.NodeID]bool), make(map[kafka.NodeID]bool)
+	for id, tenures := range followed {
+		known[id] = true
+		go func() { // the client's own timeout ends the request, or its Close
+			ends, err := r.brokerOf(id).LogEndsIn(backpressure.Optional(context.WithoutCancel(ctx)), epochsOf(tenures))
+			responses <- response{id, ends, err}
+		}()
+	}
+	deadline := time.After(slow)
+	for range followed {
+		select {
+		case got := <-responses:
+			isRead, isBehind := r.compareEnds(followed[got.from], got.ends)
+			prompt[got.from], known[got.from] = isRead && !isBehind, isRead || errors.Is(got.err, backpressure.ErrResting)
+		case <-deadline:
+			return prompt, known
 		}
 	}
-	switch {
-	case isBehind || isLate:
-		found.Awaited = append(found.Awaited, id)
-	case isKnown:
-		found.Prompt = append(found.Prompt, id)
+	return prompt, known
+}
+
+// compareEnds reports whether a follower has returned any log end offset, and whether it lacks a message that is waiting.
+func (r *round) compareEnds(followed []tenure, ends map[lag.Partition]logends.Offset) (isRead, isBehind bool) {
+	for _, t := range followed {
+		if end, exists := ends[t.Partition]; exists && end.Err == nil {
+			isRead, isBehind = true, isBehind || end.Offset < r.active[t].waiting[0].Offset
+		}
 	}
+	return isRead, isBehind
 }
 
 // addDelays adds the highest delay, and the delays of the slowest topics.

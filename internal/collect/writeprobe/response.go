@@ -1,7 +1,6 @@
 package writeprobe
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -31,7 +30,7 @@ func (r *round) timeResponse(ctx context.Context, request func(context.Context) 
 	own := watchStalls(func(lost time.Duration) {
 		switch waited := clock.Elapsed() - lost; {
 		case waited >= silentAfter:
-			r.noteSilence()
+			r.noteSilence(true)
 		case waited >= slow/2:
 			r.startLocalProbe(ctx, &local)
 		}
@@ -42,11 +41,7 @@ func (r *round) timeResponse(ctx context.Context, request func(context.Context) 
 		took = clock.Elapsed()
 	}
 	took, isReliable := own.deduct(took)
-	if err == nil {
-		r.Readings.Update(r.id, func(n *readings.Node) { n.SilentSince = 0 })
-	} else {
-		r.noteSilence()
-	}
+	r.noteSilence(err != nil)
 	if isReliable && (err == nil || took >= slow) {
 		r.values = append(r.values, signals.Value{Kind: signals.ResponseTime, Value: took.Seconds()})
 	}
@@ -59,9 +54,9 @@ func (r *round) timeResponse(ctx context.Context, request func(context.Context) 
 
 func isTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }
 
-// noteSilence notes that the broker is not responding now.
-func (r *round) noteSilence() {
-	r.Readings.Update(r.id, func(n *readings.Node) { n.SilentSince = cmp.Or(n.SilentSince, time.Now().UnixMilli()) })
+func (r *round) noteSilence(isSilent bool) {
+	since := r.setSilent(isSilent)
+	r.Readings.Update(r.id, func(n *readings.Node) { n.SilentSince = since })
 }
 
 // localProbe is a request to the local broker, which is sent while one to its advertised address is overdue.

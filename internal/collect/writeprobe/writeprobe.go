@@ -61,10 +61,12 @@ func (p *Prober) Measurement() *schedule.Measurement {
 
 func (p *Prober) round(ctx context.Context) {
 	v, now := p.View(), time.Now()
-	if v.Freshness(now).Metadata() == pipeline.Current { // otherwise, the probes continue with the last known leaders
+	if v.Freshness(now).Metadata() == pipeline.Current {
 		p.losses.suspect(p.index.update(v, now), now)
-		p.searchLosses(ctx, v, now)
+	} else if l := p.index.leader(v.NodeID); l != nil { // the probes continue with the last known leaders
+		p.losses.suspect(l.presumeFailed(now), now)
 	}
+	p.searchLosses(ctx, v, now)
 	p.poll.Start(ctx)
 }
 

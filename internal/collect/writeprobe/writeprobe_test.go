@@ -22,6 +22,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/metadatalog"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/test/harness/webtest"
 )
@@ -216,6 +217,24 @@ func TestDiscardedMessages(t *testing.T) {
 			assert.Nil(t, w.discarded(), name)
 		})
 	}
+}
+
+func TestASidecarWhoseMetadataStopsWithItsBroker(t *testing.T) {
+	run(t, 1, func(w *world) {
+		w.followerLag, w.epochEnd, w.Disk = 20*time.Second, 100_000, tail{end: 117_000, producerID: -1}
+		w.pass(time.Minute)
+		w.responseTime = 10 * time.Second
+		w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
+		w.pass(time.Minute)
+		require.NotNil(t, w.discarded())
+		assert.EqualValues(t, 17_000, w.discarded().Messages)
+
+		w.MetadataProgress(metadatalog.Progress{})
+		w.Metadata(`BrokerRegistrationChangeRecord {"brokerId":1,"brokerEpoch":1,"fenced":1}`,
+			`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[2,3],"leader":2}`)
+		w.pass(time.Minute)
+		assert.EqualValues(t, 17_000, w.discarded().Messages, "the loss is counted once")
+	})
 }
 
 func TestOwnStallsAreNotBlamedOnTheBroker(t *testing.T) {

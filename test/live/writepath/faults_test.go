@@ -58,7 +58,6 @@ func TestFaults(t *testing.T) {
 		})
 	}
 	t.Run("quota", func(t *testing.T) { checkQuota(t, w, clicks) })
-	t.Run("truncation", func(t *testing.T) { checkTruncation(t, w) })
 }
 
 // TestFullHeap has its own cluster, because a broker may not recover from that.
@@ -217,7 +216,7 @@ func checkQuota(t *testing.T, w *world, p *producer) {
 		for _, f := range all {
 			assert.Equal(t, "clicks", f.Subject.Name, "%s: %s", level, f.Summary)
 		}
-		if len(all) > 0 || level == withDirs {
+		if len(all) > 0 {
 			t.Logf("%s: %d problems after %.0f s; true %.0f s", level, len(all), time.Since(began).Seconds(), p.latency().Seconds())
 		}
 		return len(all) > 0 || level != withDirs
@@ -230,8 +229,9 @@ func checkQuota(t *testing.T, w *world, p *producer) {
 	}
 }
 
-// checkTruncation kills a leader after its followers have been paused for a while.
-func checkTruncation(t *testing.T, w *world) {
+// TestTruncation kills a leader after its followers have been paused for a while.
+func TestTruncation(t *testing.T) {
+	w := startWorld(t)
 	w.createTopic(t, "events", 3, 3, nil)
 	p := w.produce(t, load{topic: "events", perSecond: 50, size: 100}, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 	<-time.After(20 * time.Second)
@@ -249,18 +249,19 @@ func checkTruncation(t *testing.T, w *world) {
 	p.stop()
 	lost := countLost(t, w, p)
 	require.Positive(t, lost)
+	const inFlight = 1 // appended, but not yet acknowledged
 	for level := range w.observers {
 		out := w.show(t, level, "explain", "--broker", fmt.Sprint(faulty), "-o", "wide")
 		found := regexp.MustCompile(`discarded at least (\d+) message`).FindStringSubmatch(out)
 		if assert.NotNil(t, found, level) {
 			count, _ := strconv.Atoi(found[1]) // the pattern has only digits
+			assert.LessOrEqual(t, count, lost+inFlight, level)
 			t.Logf("%s: reported after %.0f s; %d discarded, %d lost", level, reported[level].Seconds(), count, lost)
 		}
 	}
 	w.show(t, withDirs, "explain", "--broker", fmt.Sprint(faulty))
 	w.show(t, withDirs, "explain", "--topic", "events")
-	w.show(t, withDirs, "status")
-	w.show(t, withDirs, "explain", "--broker", fmt.Sprint(faulty), "--at", "5m")
+	w.show(t, withDirs, "explain", "--broker", fmt.Sprint(faulty), "--at", "30s")
 }
 
 // countLost returns how many of a stopped producer's acknowledged messages a consumer does not get.

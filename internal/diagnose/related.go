@@ -3,6 +3,7 @@ package diagnose
 import (
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"slices"
 )
 
@@ -14,6 +15,11 @@ func (c *Checker) withRelated(id subject.ID, r Report) Report {
 	r.Findings, r.Unchecked = slices.Clone(r.Findings), slices.Clone(r.Unchecked)
 	if len(r.Findings) == 0 || r.Findings[0].Severity == Info {
 		r.Related = c.related(id)
+	} else if id.Kind == subject.Topic {
+		// Whatever else is wrong with a topic, its lost or delayed writes must not be omitted.
+		isOther := func(f Finding) bool { return f.Kind != "writesLost" && f.Kind != "writesSlow" }
+		r.Findings = append(r.Findings, slices.DeleteFunc(c.related(id), isOther)...)
+		sorting.StableFunc(r.Findings, func(a, b Finding) int { return a.Severity.Compare(b.Severity) })
 	}
 	return r
 }

@@ -260,7 +260,7 @@ func TestTruncation(t *testing.T) {
 		}
 	}
 	w.show(t, withDirs, "explain", "--broker", fmt.Sprint(faulty))
-	w.show(t, withDirs, "explain", "--topic", "events")
+	assert.Contains(t, w.show(t, withDirs, "explain", "--topic", "events"), "An election discarded")
 	w.show(t, withDirs, "explain", "--broker", fmt.Sprint(faulty), "--at", "30s")
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 var _ = defineForBroker(rule{
-	Kind: "writesLost", Place: rootcause.InCluster, Rank: 52, Problem: engine.LossProblem,
+	Kind: "writesLost", Place: rootcause.InCluster, Rank: 106, Problem: engine.LossProblem,
 	Needs: engine.Health, Alert: engine.Alerting{IsAlwaysSent: true, SparesPartitions: true}, Was: "had messages discarded by an election",
 	Check: (*diagnosis).checkWritesLost,
 	Manual: engine.Manual{

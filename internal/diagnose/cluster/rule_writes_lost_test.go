@@ -28,7 +28,7 @@ func TestWritesLost(t *testing.T) {
 				c.Crash(2)
 				discard(clustertest.UntilChecked, 0)(c)
 			},
-			[]string{"warning writesLost: broker 2", "warning brokerDown: broker 2", "warning underReplicated: the cluster (effect of brokerDown)"},
+			[]string{"warning brokerDown: broker 2", "warning underReplicated: the cluster (effect of brokerDown)", "warning writesLost: broker 2"},
 		},
 	})
 }

@@ -76,7 +76,7 @@ func (d *diagnosis) checkWritesSlow() {
 	case len(stopped) >= minStoppedGroups:
 		f.Severity, text.Impact = engine.Critical, engine.JoinSentences(text.Impact, "Groups have stopped since it began.")
 	case d.isWarmingUp(since):
-		f.Severity, text.Remedy = engine.Info, "Wait, because a broker has just restarted."
+		f.Severity, text.Remedy = engine.Info, "Wait, because it began with a broker's restart or outage."
 	}
 	f.Groups, f.MoreGroups = stopped[:min(len(stopped), engine.MaxNamedVictims)], len(stopped) >= engine.MaxNamedVictims
 	f.Reach = d.reachOfHoldup(h, f.Severity)
@@ -94,8 +94,9 @@ func describeWait(seconds float64) string {
 func (d *diagnosis) isWarmingUp(since int64) bool {
 	for _, e := range d.cluster.Episodes {
 		last := e.last()
-		isRestart := last.IsControlled || last.IsPolled || last.Starts > 0
-		if isRestart && since >= last.At-engine.FencingDelay && d.Now-max(last.At, last.Back) < engine.RoutineOutage {
+		// Polled metadata does not tell a restart from a freeze, which a slow broker may have had.
+		isRestart := len(e) == 1 && (last.IsControlled || last.IsPolled || last.Starts > 0)
+		if isRestart && since >= last.At && d.Now-max(last.At, last.Back) < engine.RoutineOutage {
 			return true
 		}
 	}

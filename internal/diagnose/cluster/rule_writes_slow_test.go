@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/config/grouprules"
+	"github.com/kraftside/kraftside/internal/diagnose/cluster"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/kafka"
@@ -63,20 +64,31 @@ func TestWritesSlow(t *testing.T) {
 	distant := probed(2, 0.005, nil, nil)
 	warning, critical := []string{"warning writesSlow: broker 2"}, []string{"critical writesSlow: broker 2"}
 	clustertest.CheckRule(t, "writesSlow", clustertest.Cases{
-		"one delay of 15 s":             {during(15*time.Second, slowFollower(9)), nil},
-		"below the floor":               {during(time.Minute, slowFollower(0.3)), nil},
-		"kraftside's network is slow":   {during(time.Minute, clustertest.Signals{1: distant, 2: distant, 3: distant}), nil},
-		"slow responses":                {during(time.Minute, clustertest.Signals{1: healthy, 2: distant, 3: healthy}), warning},
-		"a slow follower for an hour":   {during(time.Hour, slowFollower(3)), warning},
-		"with a slow disk":              {during(time.Minute, slowFollower(3), high(2, signals.DiskLatency, 0.4)), warning},
-		"another broker's slow disk":    {during(time.Minute, slowFollower(3), high(1, signals.DiskLatency, 0.4)), warning},
-		"with CPU throttling":           {during(time.Minute, slowFollower(3), high(2, signals.CPUThrottling, 0.9)), warning},
-		"with a surge of packets":       {during(time.Minute, slowFollower(3), high(2, signals.InboundPackets, 90_000)), warning},
-		"near the clients' timeouts":    {during(time.Minute, slowFollower(18)), critical},
-		"beyond the objective":          {during(time.Minute, slowFollower(3), objective), critical},
-		"messages queue in producers":   {during(2*time.Minute, slowFollower(3), aged(70)), critical},
-		"during a backfill":             {during(2*time.Minute, slowFollower(3), aged(3600)), warning},
-		"groups have stopped":           {during(time.Minute, slowFollower(3), stoppedGroups), critical},
+		"one delay of 15 s":           {during(15*time.Second, slowFollower(9)), nil},
+		"below the floor":             {during(time.Minute, slowFollower(0.3)), nil},
+		"kraftside's network is slow": {during(time.Minute, clustertest.Signals{1: distant, 2: distant, 3: distant}), nil},
+		"slow responses":              {during(time.Minute, clustertest.Signals{1: healthy, 2: distant, 3: healthy}), warning},
+		"a slow follower for an hour": {during(time.Hour, slowFollower(3)), warning},
+		"with a slow disk":            {during(time.Minute, slowFollower(3), high(2, signals.DiskLatency, 0.4)), warning},
+		"another broker's slow disk":  {during(time.Minute, slowFollower(3), high(1, signals.DiskLatency, 0.4)), warning},
+		"with CPU throttling":         {during(time.Minute, slowFollower(3), high(2, signals.CPUThrottling, 0.9)), warning},
+		"with a surge of packets":     {during(time.Minute, slowFollower(3), high(2, signals.InboundPackets, 90_000)), warning},
+		"near the clients' timeouts":  {during(time.Minute, slowFollower(18)), critical},
+		"beyond the objective":        {during(time.Minute, slowFollower(3), objective), critical},
+		"messages queue in producers": {during(2*time.Minute, slowFollower(3), aged(70)), critical},
+		"during a backfill":           {during(2*time.Minute, slowFollower(3), aged(3600)), warning},
+		"groups have stopped":         {during(time.Minute, slowFollower(3), stoppedGroups), critical},
+		"just after a restart": {
+			func(c *clustertest.Cluster) {
+				c.ShutDown(2)
+				c.Pass(time.Minute)
+				c.Revise = func(s *cluster.State) { s.Episodes[2][0].Back = c.In(-time.Minute) }
+				c.ComeBack(2, 2)
+				c.Rejoin(2)
+				c.Measure(signals.Protocol, time.Minute, 0, slowFollower(3))
+			},
+			[]string{"info writesSlow: broker 2"},
+		},
 		"it lasts long after a restart": {during(4*time.Minute, slowFollower(3), restart), warning},
 		"a leader that serves no follower": {
 			during(time.Minute, clustertest.Signals{1: healthy, 2: probed(0.002, 3, nodes{1, 3}, nil), 3: healthy}), warning,

@@ -13,7 +13,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"golang.org/x/sys/unix"
 
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
@@ -26,7 +25,6 @@ import (
 func TestCostToTheBroker(t *testing.T) {
 	const perTopic, rounds = 200, 2000
 	c := realkafka.Start(t, realkafka.Config{Controllers: 1, Brokers: 1, JavaOptions: []string{"-Xmx2g"}})
-	require.NoError(t, unix.Prlimit(c.PID(1), unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 30_000, Max: 30_000}, nil))
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...))
 	require.NoError(t, err)
 	defer client.Close()
@@ -43,7 +41,7 @@ func TestCostToTheBroker(t *testing.T) {
 		return cmp.Or(err, ends[epochs[perTopic-1].Partition].Err)
 	}
 	topics := 0
-	for _, partitions := range []int{2000, 20_000} {
+	for _, partitions := range []int{2000, 19_000} { // a process may be limited to 20,000 files
 		for ; topics < partitions/perTopic; topics++ {
 			_, err := c.Admin().CreateTopic(await.Context(t), perTopic, 1, nil, fmt.Sprint("t", topics))
 			require.NoError(t, err)

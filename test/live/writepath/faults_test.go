@@ -96,7 +96,7 @@ func TestFullHeap(t *testing.T) {
 func checkSlowness(t *testing.T, w *world, cause string, p *producer) {
 	began, reportedAfter := time.Now(), make(map[string]time.Duration)
 	w.watch(t, reportLimit, func(level string, all []api.Finding) bool {
-		i := slices.IndexFunc(all, isAboutWrites)
+		i := slices.IndexFunc(all, func(f api.Finding) bool { return f.Kind == "writesSlow" })
 		if i < 0 {
 			return false
 		}
@@ -121,6 +121,7 @@ func checkSlowness(t *testing.T, w *world, cause string, p *producer) {
 		if level == withDirs || named != "" {
 			assert.Equal(t, cause, named, level)
 		}
+		assert.NotZero(t, reportedAfter[level], level)
 		t.Logf("%s: reported after %.0f s; measured %.2f s, true %.2f s", level, reportedAfter[level].Seconds(), measuredDelay(t, w, s), p.latency().Seconds())
 	}
 }
@@ -213,6 +214,7 @@ func checkQuota(t *testing.T, w *world, p *producer) {
 	require.NoError(t, err)
 	began := time.Now()
 	w.watch(t, reportLimit, func(level string, all []api.Finding) bool {
+		all = slices.DeleteFunc(all, isLoss) // an earlier fault may have caused an election
 		for _, f := range all {
 			assert.Equal(t, "clicks", f.Subject.Name, "%s: %s", level, f.Summary)
 		}
@@ -244,7 +246,7 @@ func TestTruncation(t *testing.T) {
 	began, reported := time.Now(), make(map[string]time.Duration)
 	w.watch(t, reportLimit, func(level string, all []api.Finding) bool {
 		reported[level] = time.Since(began)
-		return slices.ContainsFunc(all, func(f api.Finding) bool { return f.Kind == "writesLost" })
+		return slices.ContainsFunc(all, isLoss)
 	})
 	p.stop()
 	lost := countLost(t, w, p)

@@ -88,6 +88,8 @@ func problems(s *testbed.Sidecar) ([]api.Finding, error) {
 	return slices.DeleteFunc(d.Diagnosis.Findings, func(f api.Finding) bool { return f.Severity == "info" }), err
 }
 
+func isLoss(f api.Finding) bool { return f.Kind == "writesLost" }
+
 func isAboutWrites(f api.Finding) bool { return strings.HasPrefix(f.Kind, "writes") }
 
 // watch calls visit with the problems of each access level every 2 s, until that reports true or the time has passed.
@@ -104,13 +106,13 @@ func (w *world) watch(t *testing.T, limit time.Duration, visit func(level string
 	}
 }
 
-// awaitCalm waits until no instance reports a problem, and gives the leaderships back.
+// awaitCalm waits until no instance reports a current problem, and gives the leaderships back.
 func (w *world) awaitCalm(t *testing.T) {
 	began := time.Now()
 	for level, s := range w.observers {
 		await.Until(t, level+" has no problem", func() error {
 			all, err := problems(s)
-			if err == nil && len(all) > 0 {
+			if all = slices.DeleteFunc(all, isLoss); err == nil && len(all) > 0 {
 				err = fmt.Errorf("%s: %s", all[0].Kind, all[0].Summary)
 				<-time.After(time.Second)
 			}

@@ -41,7 +41,7 @@ func (r *round) timeResponse(ctx context.Context, request func(context.Context) 
 		took = clock.Elapsed()
 	}
 	took, isReliable := own.deduct(took)
-	r.noteSilence(err != nil)
+	r.noteSilence(err != nil && !errors.Is(err, backpressure.ErrResting))
 	if isReliable && (err == nil || took >= slow) {
 		r.values = append(r.values, signals.Value{Kind: signals.ResponseTime, Value: took.Seconds()})
 	}

@@ -1,7 +1,6 @@
 package brokerconfig
 
 import (
-	"net"
 	"strconv"
 	"strings"
 )
@@ -17,9 +16,9 @@ type Listener struct {
 func ParseListeners(setting string) (all []Listener) {
 	for entry := range strings.SplitSeq(setting, ",") {
 		name, address, _ := strings.Cut(strings.TrimSpace(entry), "://")
-		host, portText, _ := net.SplitHostPort(address) // both are empty after an error
+		host, portText, _ := strings.CutLast(address, ":")
 		if port, err := strconv.ParseUint(portText, 10, 16); err == nil {
-			all = append(all, Listener{strings.ToUpper(name), host, uint16(port)})
+			all = append(all, Listener{strings.ToUpper(name), strings.Trim(host, "[]"), uint16(port)})
 		}
 	}
 	return all

@@ -197,7 +197,8 @@ func isOptional(ctx context.Context) bool { return ctx.Value(optionalKey{}) != n
 type timedKey struct{}
 
 // Timed returns a context whose successful request sets took to the broker's response time. That omits the time for resting, connecting
-// and authenticating, but includes the wait behind this client's earlier requests.
+// and authenticating, but includes the wait behind this client's earlier requests. Such a request waits for a late broker, but fails
+// with ErrResting after a large response.
 func Timed(ctx context.Context, took *time.Duration) context.Context {
 	return context.WithValue(ctx, timedKey{}, took)
 }
@@ -206,6 +207,12 @@ func (c *client) responseTime(t target) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.restOf(t).last.took
+}
+
+func (c *client) wasLarge(t target) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Now().Before(c.restOf(t).optionalUntil)
 }
 
 type requestor struct {
@@ -222,6 +229,10 @@ func (r requestor) Request(ctx context.Context, req kmsg.Request) (kmsg.Response
 	}
 	metadata, isMetadata := req.(*kmsg.MetadataRequest)
 	t := target{r.broker, req.Key(), isMetadata && metadata.Topics != nil}
+	took, isTimed := ctx.Value(timedKey{}).(*time.Duration)
+	if isTimed && c.wasLarge(t) {
+		return nil, ErrResting
+	}
 	if err := r.wait(ctx, c.delay(t, isOptional(ctx))); err != nil {
 		return nil, err
 	}
@@ -230,7 +241,7 @@ func (r requestor) Request(ctx context.Context, req kmsg.Request) (kmsg.Response
 		c.settle(t, nil, ctx.Err() == nil && HasReachedBroker(err))
 		return nil, err
 	}
-	if took, isTimed := ctx.Value(timedKey{}).(*time.Duration); isTimed {
+	if isTimed {
 		*took = c.responseTime(t)
 	}
 	c.settle(t, resp, reportsTrouble(resp, isOptional(ctx)))

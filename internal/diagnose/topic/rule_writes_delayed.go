@@ -57,13 +57,14 @@ func (d *diagnosis) checkWritesDelayed() {
 	})
 }
 
-// nearestQuota returns the producer quota that is closest to a rate, or nil if none is close. The rate comes from a sample, and omits
-// the requests' headers.
+// nearestQuota returns the producer quota that is closest to a rate, or nil if none is close. The rate comes from a sample. It may be well
+// above the quota, because a broker accepts each request before it throttles the next.
 func nearestQuota(quotas *image.ClientQuotasImage, rate float64) (nearest *image.ClientQuota) {
-	tolerance := math.Log(1.5)
+	const lowest, highest = 0.8, 2
 	for q := range quotas.All() {
-		if distance := math.Abs(math.Log(rate / q.Value)); q.Key == "producer_byte_rate" && distance <= tolerance {
-			nearest, tolerance = &q, distance
+		isClose := q.Key == "producer_byte_rate" && rate >= lowest*q.Value && rate <= highest*q.Value
+		if isClose && (nearest == nil || math.Abs(rate-q.Value) < math.Abs(rate-nearest.Value)) {
+			nearest = &q
 		}
 	}
 	return nearest

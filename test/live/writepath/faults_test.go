@@ -113,6 +113,7 @@ func checkSlowness(t *testing.T, w *world, cause string, p *producer) {
 	for level, s := range w.observers {
 		w.show(t, level, "explain", "--broker", fmt.Sprint(faulty))
 		out := w.show(t, level, "explain", "--broker", fmt.Sprint(faulty), "-o", "wide")
+		out, _, _ = strings.Cut(out, " SIGNAL ") // the incidents of earlier faults follow
 		assert.Contains(t, out, fmt.Sprint("for broker ", faulty), level)
 		named := ""
 		if found := regexp.MustCompile(`Probably because ([^.]+)\.`).FindStringSubmatch(out); found != nil {
@@ -223,6 +224,7 @@ func checkQuota(t *testing.T, w *world, p *producer) {
 		}
 		return len(all) > 0 || level != withDirs
 	})
+	assert.Less(t, time.Since(began), reportLimit)
 	for level := range w.observers {
 		out := w.show(t, level, "explain", "--topic", "clicks")
 		if level == withDirs {

@@ -105,9 +105,9 @@ func (l *leader) replace(led []tenure, before, after *image.MetadataImage) (ende
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	b, isRegistered := after.Cluster().Broker(l.id)
-	hasFailed := isRegistered && b.Fenced && !b.InControlledShutdown
 	earlier, wasRegistered := before.Cluster().Broker(l.id)
 	hasRestarted := isRegistered && wasRegistered && b.Epoch != earlier.Epoch
+	hasFailed := isRegistered && b.Fenced && !b.InControlledShutdown && !hasRestarted // a new registration hides how the last one ended
 	kept := make(map[tenure]position, len(l.positions))
 	var old, now image.Partition
 	for _, t := range l.led {
@@ -119,7 +119,8 @@ func (l *leader) replace(led []tenure, before, after *image.MetadataImage) (ende
 				kept[t] = last
 			}
 		case t.find(before, &old) && !slices.Contains(old.Isr, now.Leader): // which includes having no leader
-			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed, mayBeUnclean: true})
+			// The new leader may also have just joined the ISR, as in a rolling restart.
+			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed, mayBeUnclean: hasFailed})
 		case hasFailed, hasRestarted:
 			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed})
 		}
@@ -130,10 +131,13 @@ func (l *leader) replace(led []tenure, before, after *image.MetadataImage) (ende
 
 // presumeFailed returns all tenures of a broker that has been silent for long enough to be fenced, once. A sidecar that reads its broker's
 // copy of the metadata log does not see that, and the broker truncates its logs as soon as it returns.
-func (l *leader) presumeFailed(now time.Time) (ended []election) {
+func (l *leader) presumeFailed(m *image.MetadataImage, now time.Time) (ended []election) {
 	const sessionTimeout = 9 * time.Second // the default
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if b, isRegistered := m.Cluster().Broker(l.id); !isRegistered || b.InControlledShutdown {
+		return nil
+	}
 	if l.silentSince.IsZero() || now.Sub(l.silentSince) < sessionTimeout || l.isPresumedFailed {
 		return nil
 	}

@@ -36,7 +36,7 @@ type election struct {
 	position
 	oldLeader kafka.NodeID
 	hasFailed bool
-	// mayBeUnclean is set unless the next leader is known to have been in sync. Any message may then have been committed.
+	// mayBeUnclean is set after a failure, unless the next leader is known to have been in sync. Any message may then have been committed.
 	mayBeUnclean bool
 	noticedAt    time.Time
 	attempts     int
@@ -147,7 +147,7 @@ func (p *Prober) discardedFrom(ctx context.Context, e *election, boundary int64,
 		})
 	}
 	found.Last, found.Messages = end-1, end-boundary-resent
-	if found.Committed == 0 && !e.mayBeUnclean && (!e.hasFailed || kafka.IsStateTopic(e.Topic)) { // Kafka's coordinators wait for the high watermark too
+	if found.Committed == 0 && (!e.hasFailed || kafka.IsStateTopic(e.Topic)) { // Kafka's coordinators wait for the high watermark too
 		found.Messages = 0
 	}
 	return found

@@ -64,7 +64,7 @@ func (p *Prober) round(ctx context.Context) {
 	if v.Freshness(now).Metadata() == pipeline.Current {
 		p.losses.suspect(p.index.update(v, now), now)
 	} else if l := p.index.leader(v.NodeID); l != nil { // the probes continue with the last known leaders
-		p.losses.suspect(l.presumeFailed(now), now)
+		p.losses.suspect(l.presumeFailed(v.Image, now), now)
 	}
 	p.searchLosses(ctx, v, now)
 	p.poll.Start(ctx)

@@ -190,13 +190,14 @@ func TestDiscardedMessages(t *testing.T) {
 		epochEnd            int64
 		messages, committed int64
 	}{
-		"a crash":                {crash, nil, 100_000, 15_000, 0},
-		"with the files":         {crash, tail{end: 117_000, producerID: -1}, 100_000, 17_000, 0},
-		"an idempotent producer": {crash, tail{end: 117_000, producerID: 7}, 100_000, 0, 0},
-		"an unclean election":    {slices.Insert(slices.Clone(crash), 0, shrink), tail{end: 122_000, producerID: 7}, 104_000, 18_000, 0},
-		"all was replicated":     {crash, nil, 116_000, 0, 0},
-		"below the watermark":    {crash, nil, 98_000, 17_000, 500},
-		"a routine election":     {[]string{elect}, nil, 100_000, 0, 0},
+		"a crash":                 {crash, nil, 100_000, 15_000, 0},
+		"with the files":          {crash, tail{end: 117_000, producerID: -1}, 100_000, 17_000, 0},
+		"an idempotent producer":  {crash, tail{end: 117_000, producerID: 7}, 100_000, 0, 0},
+		"an unclean election":     {slices.Insert(slices.Clone(crash), 0, shrink), tail{end: 122_000, producerID: 7}, 104_000, 18_000, 0},
+		"a new member of the ISR": {[]string{shrink, elect}, tail{end: 122_000, producerID: -1}, 104_000, 0, 0},
+		"all was replicated":      {crash, nil, 116_000, 0, 0},
+		"below the watermark":     {crash, nil, 98_000, 17_000, 500},
+		"a routine election":      {[]string{elect}, nil, 100_000, 0, 0},
 	} {
 		run(t, 1, func(w *world) {
 			w.followerLag, w.epochEnd, w.Disk = 20*time.Second, test.epochEnd, test.disk

@@ -48,7 +48,7 @@ func TestHarmless(t *testing.T) {
 				check := func(level string, all []api.Finding) bool {
 					worst = max(worst, steady.latency())
 					i := slices.IndexFunc(all, isAboutWrites)
-					return i >= 0 && assert.Fail(t, level, all[i].Summary)
+					return i < 0 || t.Failed() || assert.Fail(t, level, all[i].Summary+". "+all[i].Evidence)
 				}
 				stop := repeat(1, func(context.Context) { w.watch(t, time.Second, check) })
 				began := time.Now()

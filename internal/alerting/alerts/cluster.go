@@ -119,7 +119,10 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 	return a
 }
 
-const quorumLost = "quorumLost"
+const (
+	quorumLost = "quorumLost"
+	writesSlow = "writesSlow"
+)
 
 // brokersLostWithQuorum returns the brokers whose outages the alert for a lost quorum stands for, such as combined nodes.
 func brokersLostWithQuorum(all []incident.Observation) (brokers []kafka.NodeID) {
@@ -146,12 +149,15 @@ func (o *Observation) mayContinueQuorumAlert(a *notify.Alert, key notify.Key) bo
 // outageKinds lists the alert kinds that one outage can alternate between, because it hides the metadata while all brokers are down.
 var outageKinds = []string{brokerDown, string(cluster.ClusterUnreachable)}
 
+// isSlowOrDown reports whether an alert kind is one of those that a starved broker alternates between.
+func isSlowOrDown(kind string) bool { return kind == writesSlow || kind == brokerDown }
+
 // continueOutage gives a critical alert the key of a firing alert about one of its brokers. An outage is then one alert, although its
 // brokers fail and return at different times.
 func (o *Observation) continueOutage(a *notify.Alert) {
 	firing := slices.DeleteFunc(slices.Clone(o.Sender.Firing()), func(key notify.Key) bool {
 		isSameOutage := key.Kind == a.Kind || slices.Contains(outageKinds, key.Kind) && slices.Contains(outageKinds, a.Kind)
-		isSameOutage = isSameOutage || o.mayContinueQuorumAlert(a, key)
+		isSameOutage = isSameOutage || o.mayContinueQuorumAlert(a, key) || isSlowOrDown(key.Kind) && isSlowOrDown(a.Kind)
 		return key.Class != a.Class || key.Cluster != a.Cluster || !isSameOutage
 	})
 	// Continuing a warning would escalate it, and page again for an outage that already has a critical alert.
@@ -194,7 +200,7 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 // isSameReplicationProblem compares two keys of one kind. The broker at fault may become known only later, or change while the
 // partitions recover. Warnings about two brokers stay apart, because either may last for days.
 func isSameReplicationProblem(a, b notify.Key) bool {
-	return a.Kind == underMinISR || a.Kind == "writesSlow" || a.Kind == underReplicated && (a.Broker == "" || b.Broker == "")
+	return a.Kind == underMinISR || a.Kind == writesSlow || a.Kind == underReplicated && (a.Broker == "" || b.Broker == "")
 }
 
 // reportsCluster is like Rules.ReportsCluster, but queries the peers once per observation.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/signals"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 )
@@ -18,11 +19,14 @@ import (
 const (
 	// silentAfter is when a response counts as overdue.
 	silentAfter = time.Second
+	// requestTimeout is the client's.
+	requestTimeout = 10 * time.Second
 	// localInterval is the least time between two local probes, each of which opens a connection.
 	localInterval = 10 * time.Second
 )
 
-// timeResponse sends a request. If that times out, its duration is a lower bound of the response time.
+// timeResponse sends a request. A timeout continues a high response time, as its lower bound. It starts none, because a broker that does
+// not respond at all may be frozen or cut off, which other findings report.
 func (r *round) timeResponse(ctx context.Context, request func(context.Context) error) error {
 	var local localProbe
 	var took time.Duration
@@ -37,12 +41,16 @@ func (r *round) timeResponse(ctx context.Context, request func(context.Context) 
 	})
 	err := request(backpressure.Timed(clocked, &took))
 	endedAt := time.Now()
-	if err != nil && backpressure.HasReachedBroker(err) && isTimeout(err) {
+	hasTimedOut := errors.Is(err, os.ErrDeadlineExceeded) && backpressure.HasReachedBroker(err) && r.isSlow()
+	if hasTimedOut {
 		took = clock.Elapsed()
 	}
 	took, isReliable := own.deduct(took)
+	if hasTimedOut { // it may also have waited for another request's timeout
+		took = min(took.Round(time.Second), requestTimeout)
+	}
 	r.noteSilence(err != nil && !errors.Is(err, backpressure.ErrResting))
-	if isReliable && (err == nil || took >= slow) {
+	if isReliable && (err == nil || hasTimedOut) {
 		r.values = append(r.values, signals.Value{Kind: signals.ResponseTime, Value: took.Seconds()})
 	}
 	// A prompt local response says something only if the broker has not just recovered.
@@ -52,7 +60,10 @@ func (r *round) timeResponse(ctx context.Context, request func(context.Context) 
 	return err
 }
 
-func isTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }
+func (r *round) isSlow() bool {
+	s := r.Readings.Signals(subject.OfBroker(r.id), time.Now().UnixMilli()).Of(signals.ResponseTime)
+	return s != nil && s.AbnormalSince != 0
+}
 
 func (r *round) noteSilence(isSilent bool) {
 	since := r.setSilent(isSilent)

@@ -70,9 +70,10 @@ func (p *Prober) round(ctx context.Context) {
 	p.poll.Start(ctx)
 }
 
+// targets omits a broker that leads nothing. If it holds up writes, it does so as a follower, which the leaders show.
 func (p *Prober) targets() (all []schedule.Target) {
 	for b := range p.View().Image.Cluster().Brokers() {
-		if !b.Fenced && p.index.leader(b.ID) != nil {
+		if l := p.index.leader(b.ID); !b.Fenced && l != nil && len(l.partitions()) > 0 {
 			all = append(all, schedule.Target{Broker: b.ID, Epoch: b.Epoch})
 		}
 	}

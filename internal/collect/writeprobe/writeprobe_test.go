@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -38,8 +39,8 @@ type world struct {
 	// followerLag is how far broker 2 and the high watermarks are behind.
 	followerLag time.Duration
 	errorCode   int16
-	// responseTime applies to broker 1. From 10 s on, its requests time out.
-	responseTime time.Duration
+	// responseTime applies to broker 1, in seconds. From 10 on, its requests time out.
+	responseTime atomic.Int64
 	// epochEnd is where the first epoch ends on the new leader.
 	epochEnd             int64
 	requests, partitions int
@@ -87,8 +88,8 @@ type fakeBroker struct {
 }
 
 func (b fakeBroker) Request(_ context.Context, req kmsg.Request) (kmsg.Response, error) {
-	if b.id == 1 && b.responseTime > 0 {
-		if time.Sleep(b.responseTime); b.responseTime >= 10*time.Second {
+	if wait := time.Duration(b.responseTime.Load()) * time.Second; b.id == 1 && wait > 0 {
+		if time.Sleep(wait); wait >= requestTimeout {
 			return nil, os.ErrDeadlineExceeded
 		}
 	}
@@ -128,9 +129,17 @@ func TestReplicationDelay(t *testing.T) {
 	}
 }
 
-func TestATimeoutIsASlowResponse(t *testing.T) {
+func TestATimeoutOnlyContinuesASlowResponse(t *testing.T) {
 	run(t, 1, func(w *world) {
-		w.responseTime, w.ProbeLocally = 10*time.Second, func(context.Context) bool { return true }
+		w.ProbeLocally = func(context.Context) bool { return true }
+		w.responseTime.Store(10)
+		w.pass(time.Minute)
+		assert.Nil(t, w.signal(signals.ResponseTime))
+		for range 9 {
+			time.Sleep(interval)
+			values := []signals.Value{{Kind: signals.ResponseTime, Value: 3}}
+			w.Readings.Publish(1, signals.Reading{Origin: signals.Protocol, At: time.Now().UnixMilli(), Values: values})
+		}
 		w.pass(5 * time.Minute)
 		assert.NotZero(t, w.signal(signals.ResponseTime).AbnormalSince)
 		assert.EqualValues(t, 10, w.signal(signals.ResponseTime).Level.Value)
@@ -224,7 +233,7 @@ func TestASidecarWhoseMetadataStopsWithItsBroker(t *testing.T) {
 	run(t, 1, func(w *world) {
 		w.followerLag, w.epochEnd, w.Disk = 20*time.Second, 100_000, tail{end: 117_000, producerID: -1}
 		w.pass(time.Minute)
-		w.responseTime = 10 * time.Second
+		w.responseTime.Store(10)
 		w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
 		w.pass(time.Minute)
 		require.NotNil(t, w.discarded())

@@ -49,6 +49,9 @@ func (d *diagnosis) checkWritesSlow() {
 		return
 	}
 	seconds, since := h.worst()
+	if !h.isLocated && d.hasOutageSince(since) { // leaders wait for a failed follower until it is fenced
+		return
+	}
 	f := engine.Finding{Severity: engine.Warning, Since: since, SinceIsBound: true, Clause: d.Subject.String() + " is slow"}
 	text := wording.Diagnosis{Impact: d.describeDelayedTopics(&f, h)}
 	waits := "Writes have been slow" + d.lasting(&engine.Finding{Since: since}) + ": requests wait " + describeWait(seconds)
@@ -88,6 +91,16 @@ func describeWait(seconds float64) string {
 		return "at least " + signals.Seconds.Format(math.Floor(seconds))
 	}
 	return "about " + signals.Seconds.Format(seconds)
+}
+
+// hasOutageSince reports whether a broker has gone down since a time, and within the period over which a delay is judged.
+func (d *diagnosis) hasOutageSince(at int64) bool {
+	for _, e := range d.cluster.Episodes {
+		if e.last().At >= max(at, d.Now-signals.MaxAge) {
+			return true
+		}
+	}
+	return false
 }
 
 // isWarmingUp reports whether a delay has begun with a restart, after which a broker has cold caches and catches up on its replicas.

@@ -59,7 +59,9 @@ func TestHarmless(t *testing.T) {
 			})
 		}
 	}
-	assert.Contains(t, w.show(t, withDirs, "explain", "--topic", "orders"), "High batch age")
+	t.Run("the backfill was seen", func(t *testing.T) {
+		assert.Contains(t, w.show(t, withDirs, "explain", "--topic", "orders"), "High batch age")
+	})
 }
 
 func restartEach(t *testing.T, w *world) {

@@ -120,7 +120,7 @@ func blind4BrokerTruths() map[string]score.Truth {
 			[]string{"brokerDown", "cause/brokerShutdown"}, "partitionsOffline", "stuck")),
 		"call-records": ofBroker(1, score.Truth{
 			Fault: "a broker is starved of CPU", Causes: because("brokerSlow"), MayPage: true, Recurs: true,
-			Symptoms: slices.Concat(down, []string{"noConsumers", "stuck", "cause/coordinatorFault", timedOut}),
+			Symptoms: slices.Concat(down, []string{"writesSlow", "noConsumers", "stuck", "cause/coordinatorFault", timedOut}),
 		}),
 		"span-collector": ofBroker(2, score.Truth{
 			Fault:  "a broker recovers its logs slowly after an unclean shutdown in a rolling restart, and a producer never reconnects",

@@ -68,7 +68,7 @@ func Default() *Config {
 	return &Config{
 		NodeID:   kafka.NoNode,
 		Metadata: Metadata{Source: SourceAuto, Unknown: UnknownStop},
-		Kafka:    Kafka{ProbeListeners: true, Security: Security{TLS: TLS{Enabled: Auto}, SASL: SASL{Mechanism: NoSASL}}},
+		Kafka:    Kafka{ProbeListeners: true, ProbeWrites: true, Security: Security{TLS: TLS{Enabled: Auto}, SASL: SASL{Mechanism: NoSASL}}},
 		Controllers: Security{
 			TLS: TLS{Enabled: Auto}, SASL: SASL{Mechanism: Inherit},
 		},

@@ -38,7 +38,9 @@ const (
 type Kafka struct {
 	// ProbeListeners allows connections that only check a listener.
 	ProbeListeners bool
-	Bootstrap      []string // HOST:PORT
+	// ProbeWrites allows the requests that measure slow and lost writes.
+	ProbeWrites bool
+	Bootstrap   []string // HOST:PORT
 	// CommandConfig is the path of a Kafka client's configuration file. IgnoredProperties lists its unused properties.
 	CommandConfig     string
 	IgnoredProperties []string
@@ -108,6 +110,7 @@ func (k *Kafka) settings() []setting {
 			"which provides the kafka settings that are not set otherwise; also --command-config"},
 		{"probe-listeners", boolean(&k.ProbeListeners), "check that the advertised listeners respond, and when their " +
 			"certificates expire: hourly, and more often during a fault"},
+		{"probe-writes", boolean(&k.ProbeWrites), "measure slow and lost writes, with small ListOffsets requests every 5 s"},
 	}, k.Security.settings(), k.SASL.AWS.settings())
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 var _ = declare("the write probe", afterAnswer, func(s *Sidecar, _ context.Context) *schedule.Measurement {
-	if s.clients.queries == nil {
+	if s.clients.queries == nil || !s.config.Kafka.ProbeWrites {
 		return nil
 	}
 	p := &writeprobe.Prober{Broker: s.queriedBroker, View: s.View, Readings: s.readings}

@@ -10,6 +10,7 @@ kafka:
   bootstrap: ['a:1', 'b:2']
   command-config: ""
   probe-listeners: true
+  probe-writes: true
   tls:
     enabled: true
     ca-file: ""

@@ -230,6 +230,9 @@ func (m *replay) config(network *simcluster.Network) *config.Config {
 	if m.level != "offsetsTopic" || m.oneShot { // one mode has to find the status topics
 		c.Connect.StatusTopics = m.recording.StatusTopics()
 	}
+	// A recording has no response times and no epoch ends, so the write probe can only be checked for false findings. The modes with
+	// peers do that. In the modes that are compared with each other, its requests would shift the phases of the other readings.
+	c.Kafka.ProbeWrites = m.hasPeers
 	switch m.level {
 	case "full":
 		c.Metadata.Source, c.Metadata.Controllers = config.SourceQuorum, m.recording.Controllers()

@@ -52,7 +52,7 @@ func TestRatesAreExtrapolatedFromASample(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "orders-0"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "orders-0", "00000000000000000000.log"), segment, 0o600))
 
-	ends := &watermark{Offset: logends.Offset{At: time.Now().Add(-interval)}}
+	ends := &watermark{At: time.Now().Add(-interval)}
 	w := Watcher{Node: 1, Dirs: []string{t.TempDir(), dir}, Reader: ends, View: c.View, Readings: readings.NewRegistry(1)}
 	w.read(t.Context())
 	require.Empty(t, w.Readings.Signals(subject.OfBroker(1), time.Now().UnixMilli()))

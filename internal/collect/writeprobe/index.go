@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/image"
-	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -93,7 +92,7 @@ func listLed(v *pipeline.View) map[kafka.NodeID][]tenure {
 	for _, t := range v.Image.Topics().Sorted() {
 		for number, p := range t.Partitions() {
 			if list, isOurs := led[p.Leader]; isOurs && len(list) < limit {
-				epoch := logends.Epoch{Partition: lag.Partition{Topic: t.Name(), Number: number}, Epoch: p.LeaderEpoch}
+				epoch := logends.Epoch{Topic: t.Name(), Number: number, Epoch: p.LeaderEpoch}
 				led[p.Leader] = append(list, tenure{epoch, t.ID()})
 			}
 		}

@@ -212,14 +212,17 @@ func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
 			p.scalar(key, value, boolean(r.Ignore))
 		}
 	})
+	ignoresForever := r.Ignore != nil && *r.Ignore && r.Until.IsZero()
 	switch {
 	case len(p.problems) > before: // the problem may explain what is missing
 	case r.Match == nil:
 		p.fail(n, "match is required; use .* to match all %s", p.kind.section)
 	case !r.Until.IsZero() && r.Ignore == nil:
 		p.fail(n, "until only ends ignore; add ignore: true")
-	case p.kind == brokerRules && (r.Ignore == nil && r.MaxWriteDelay == nil || r.Ignore != nil && *r.Ignore && r.Until.IsZero()):
+	case p.kind == brokerRules && ignoresForever:
 		p.fail(n, "a broker can only be ignored for a limited time; set ignore: true and until")
+	case p.kind == brokerRules && r.Ignore == nil && r.MaxWriteDelay == nil:
+		p.fail(n, "the rule has no effect; set max-write-delay, or ignore: true and until")
 	case len(r.Labels) == 0 && p.kind.objectiveOf(&r) == nil && r.Ignore == nil:
 		p.fail(n, "the rule has no effect; set labels, %s or ignore", p.kind.objectiveKey)
 	}

@@ -200,7 +200,8 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 // isSameReplicationProblem compares two keys of one kind. The broker at fault may become known only later, or change while the
 // partitions recover. Warnings about two brokers stay apart, because either may last for days.
 func isSameReplicationProblem(a, b notify.Key) bool {
-	return a.Kind == underMinISR || a.Kind == writesSlow || a.Kind == underReplicated && (a.Broker == "" || b.Broker == "")
+	isUnattributed := a.Broker == "" || b.Broker == ""
+	return a.Kind == underMinISR || a.Kind == writesSlow || a.Kind == underReplicated && isUnattributed
 }
 
 // reportsCluster is like Rules.ReportsCluster, but queries the peers once per observation.

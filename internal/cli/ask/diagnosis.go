@@ -10,7 +10,7 @@ import (
 )
 
 // Diagnosis returns the diagnosis of a broker, a topic or the cluster, from the first server whose metadata is current, if any is. Its
-// signals are those of signalsAt, unless that is zero.
+// signals are from signalsAt, unless that is zero.
 func (c *Client) Diagnosis(ctx context.Context, id subject.ID, signalsAt time.Time) (best *api.SubjectDiagnosis, err error) {
 	if err := c.checkSameCluster(ctx); err != nil {
 		return nil, err

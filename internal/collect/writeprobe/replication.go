@@ -110,7 +110,8 @@ func (r *round) measureReplication(ctx context.Context, behind []tenure) {
 			}
 			delays[t.Topic] = max(delays[t.Topic], delay)
 		})
-		if previous = after; after >= slow && len(behind) > 0 && followers == nil {
+		previous = after
+		if after >= slow && len(behind) > 0 && followers == nil {
 			followers = r.checkFollowers(ctx, behind)
 		}
 	}

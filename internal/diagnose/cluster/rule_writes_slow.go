@@ -45,7 +45,8 @@ func (d *diagnosis) checkWritesSlow() {
 	h := d.holdups()[id]
 	// A very slow broker keeps missing its heartbeats, so a short outage does not end the finding.
 	isGone := c.isDown(id) && d.Now-c.Stops[id].Latest > engine.FencingDelay
-	if s := d.sight(); h == nil || isGone || d.OutdatedMetadata || s.isQuorumLost || s.isAllDown {
+	isBlackout := d.sight().isQuorumLost || d.sight().isAllDown
+	if h == nil || isGone || isBlackout || d.OutdatedMetadata {
 		return
 	}
 	seconds, since := h.worst()
@@ -55,7 +56,8 @@ func (d *diagnosis) checkWritesSlow() {
 	f := engine.Finding{Severity: engine.Warning, Since: since, SinceIsBound: true, Clause: d.Subject.String() + " is slow"}
 	text := wording.Diagnosis{Impact: d.describeDelayedTopics(&f, h)}
 	waits := "Writes have been slow" + d.lasting(&engine.Finding{Since: since}) + ": requests wait " + describeWait(seconds)
-	if text.Summary = waits + " for " + d.Subject.String(); !h.isLocated {
+	text.Summary = waits + " for " + d.Subject.String()
+	if !h.isLocated {
 		f.Clause, text.Summary = "replication is slow", waits+" to be replicated from "+d.Subject.String()
 	}
 	d.explainHoldup(h, &text)
@@ -144,7 +146,7 @@ func (d *diagnosis) describeDelayedTopics(f *engine.Finding, h *holdup) string {
 	case h.response != nil:
 		return "This delays producers, consumers and commits."
 	case len(topics) > 0:
-		return "This delays consumers, and producers with acks=all, including those of " + nameTopics(topics) + "."
+		return "This delays consumers, and producers with acks=all. It affects at least " + nameTopics(topics) + "."
 	}
 	return "This delays consumers, and producers with acks=all."
 }
@@ -174,8 +176,7 @@ func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) {
 	all := d.View.Readings.Signals(d.Subject, d.Now)
 	var clauses, fixes, supporting []string
 	for _, r := range resources {
-		// A level that all brokers have always had says nothing about this one.
-		if s := all.Of(r.kind); h.isLocated && s != nil && (s.IsAboveOthers || s.AbnormalSince != 0 && (s.Others == nil || s.Usual != nil)) {
+		if s := all.Of(r.kind); h.isLocated && s != nil && standsOut(s) {
 			clauses, fixes = append(clauses, r.clause), append(fixes, r.fix)
 			supporting = append(supporting, signals.DescribeHigh(signals.Statuses{*s}.ToAPI(), d.Now)...)
 		}
@@ -199,6 +200,12 @@ func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) {
 		text.Remedy = "Check the garbage collection pauses, CPU, disk and network of this broker and its followers."
 	}
 	text.Note(high...)
+}
+
+// standsOut reports false for a high level that all brokers have always had, which says nothing about this one.
+func standsOut(s *signals.Status) bool {
+	hasRisen := s.AbnormalSince != 0 && (s.Others == nil || s.Usual != nil)
+	return s.IsAboveOthers || hasRisen
 }
 
 func isPromptLocally(all signals.Statuses) bool {

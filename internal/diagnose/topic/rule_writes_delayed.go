@@ -22,7 +22,7 @@ var _ = define(rule{
 	Check: (*diagnosis).checkWritesDelayed,
 	Manual: engine.Manual{
 		Meaning:     "A topic's messages wait in their producers, probably because of a quota.",
-		Evidence:    "Its [batch age](signals.md) is high, and its byte rate per broker is about that of a `producer_byte_rate` quota.",
+		Evidence:    "Its [batch age](signals.md) is high, and its byte rate per broker is close to a `producer_byte_rate` quota.",
 		Confirm:     "The producers' `produce-throttle-time-avg` is above zero.",
 		Fix:         "Raise the quota, or make the producers write less.",
 		FalseAlarms: "A backfill of the last minutes at that rate looks the same.",

@@ -51,25 +51,26 @@ func checkScore(t *testing.T, board score.Board, names []string) {
 		// The totals depend on every batch.
 		return slices.DeleteFunc(changes, func(c score.Change) bool { return !isWhole && board[c.Title] == nil })
 	}
+	// A sidecar's goroutines run in no fixed order, so a change counts only if it is reproducible. A cell that has two equally likely
+	// values then fails the test in 3% of the runs.
+	const furtherReplays = 4
 	changes := compare(board)
-	if len(changes) == 0 {
-		return
+	for i := 0; i < furtherReplays && len(changes) > 0; i++ {
+		modes = slices.DeleteFunc(modes, func(mode string) bool { // the table for the brokers' logs also needs the full mode
+			return mode != score.FullMode && !slices.ContainsFunc(changes, func(c score.Change) bool { return c.Mode == mode })
+		})
+		next := make(score.Board)
+		for _, name := range names {
+			next.Add(t, score.Replay(t, recordingOf(name), truths(), score.Selection{Scored: modes}).Board)
+		}
+		again := compare(next)
+		changes = slices.DeleteFunc(changes, func(c score.Change) bool {
+			return !slices.ContainsFunc(again, func(other score.Change) bool { return other.Row == c.Row })
+		})
 	}
-	// A sidecar's goroutines run in no fixed order, so a change counts only if it is reproducible. The table for the brokers'
-	// logs also needs the full mode.
-	modes = slices.DeleteFunc(modes, func(mode string) bool {
-		return mode != score.FullMode && !slices.ContainsFunc(changes, func(c score.Change) bool { return c.Mode == mode })
-	})
-	second := make(score.Board)
-	for _, name := range names {
-		second.Add(t, score.Replay(t, recordingOf(name), truths(), score.Selection{Scored: modes}).Board)
-	}
-	again := compare(second)
 	var report strings.Builder
 	for _, c := range changes {
-		if slices.ContainsFunc(again, func(other score.Change) bool { return other.Row == c.Row }) {
-			fmt.Fprintln(&report, c)
-		}
+		fmt.Fprintln(&report, c)
 	}
 	if report.Len() > 0 {
 		t.Errorf("the scoreboard has changed; review the changes, and accept them with make score FLAGS=-rewrite\n%s", &report)

@@ -180,10 +180,13 @@ func (o *Observation) continueOutage(a *notify.Alert) {
 		isSameOutage := sharesBroker && a.Severity == string(diagnose.Critical) || isSameReplicationProblem(key, a.Key)
 		// Without a quorum, no broker takes over from another, so each one that fails is a further outage.
 		// So is the loss of the whole cluster long after a part of it, whose alert may have been acknowledged.
-		isLaterBlackout := a.Kind == string(cluster.ClusterUnreachable) && a.Since.Sub(earlier.Since).Milliseconds() > maxMute
+		isMuchLater := a.Since.Sub(earlier.Since).Milliseconds() > maxMute
+		isLaterBlackout := a.Kind == string(cluster.ClusterUnreachable) && isMuchLater
 		isFurtherFailure := isQuorumLost && key.Kind != quorumLost
 		hasSpread := (isFurtherFailure || isLaterBlackout) && len(a.Brokers) > len(earlier.Brokers)
-		if key != a.Key && (!isSameOutage || hasSpread) {
+		// For the same reason, so is the failure of a broker that has long been only slow.
+		hasWorsened := key.Kind == writesSlow && a.Kind == brokerDown && isMuchLater
+		if key != a.Key && (!isSameOutage || hasSpread || hasWorsened) {
 			continue
 		}
 		switch {

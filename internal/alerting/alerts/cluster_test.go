@@ -9,6 +9,8 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/alerting/notify"
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/kafka"
@@ -247,4 +249,25 @@ func TestReplicationProblemIsOneAlert(t *testing.T) {
 			require.Equal(t, []string{"underMinIsr critical 1"}, w.active(), "the alert outlasts each expansion")
 		}
 	})
+}
+
+func TestOutageOfASlowBroker(t *testing.T) {
+	for slowFor, want := range map[time.Duration]string{2 * time.Minute: "writesSlow critical 2", 20 * time.Minute: "brokerDown critical 2"} {
+		simulate(t, func(w *world) {
+			w.Topic("orders", 0)
+			w.moveTo(2, "$10")
+			w.readings = readings.NewRegistry(kafka.NoNode)
+			for range slowFor / (10 * time.Second) {
+				for id, seconds := range map[kafka.NodeID]float64{1: 0.002, 2: 10} {
+					values := []signals.Value{{Kind: signals.ResponseTime, Value: seconds}}
+					w.readings.Publish(id, signals.Reading{Origin: signals.Protocol, At: time.Now().UnixMilli(), Values: values})
+				}
+				w.watch(10 * time.Second)
+			}
+			require.Equal(t, []string{"writesSlow critical 2"}, w.active())
+			w.setRunning(2, "$10", false)
+			w.watch(3 * time.Minute)
+			require.Equal(t, []string{want}, w.active(), "after %v", slowFor)
+		})
+	}
 }

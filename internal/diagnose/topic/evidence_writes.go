@@ -162,11 +162,15 @@ func (c writeChange) mayAffect(topic string, writers []string) bool {
 	case delta.TopicCreated, delta.TopicDeleted, delta.TopicRecreated:
 		return c.Topic == topic
 	case delta.QuotaChanged:
-		if isOpen := len(writers) == 0 || slices.Contains(writers, aclset.Everyone); isOpen || c.user == "" {
-			return true
-		}
+		return mayLimit(c.user, writers)
 	}
 	return slices.Contains(writers, c.user)
+}
+
+// mayLimit reports whether the quota of a user, or of all users if that is "", may apply to a topic with these writers.
+func mayLimit(user string, writers []string) bool {
+	isOpen := len(writers) == 0 || slices.Contains(writers, aclset.Everyone)
+	return isOpen || user == "" || slices.Contains(writers, user)
 }
 
 func isBrokerResource(resource string) bool {

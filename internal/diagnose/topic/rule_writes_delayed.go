@@ -22,7 +22,7 @@ var _ = define(rule{
 	Check: (*diagnosis).checkWritesDelayed,
 	Manual: engine.Manual{
 		Meaning:     "A topic's messages wait in their producers, probably because of a quota.",
-		Evidence:    "Its [batch age](signals.md) is high, and its byte rate per broker is close to a `producer_byte_rate` quota.",
+		Evidence:    "Its [batch age](signals.md) is high, and its byte rate per broker is close to a `producer_byte_rate` quota that may apply to its writers.",
 		Confirm:     "The producers' `produce-throttle-time-avg` is above zero.",
 		Fix:         "Raise the quota, or make the producers write less.",
 		FalseAlarms: "A backfill of the last minutes at that rate looks the same.",
@@ -39,7 +39,7 @@ func (d *diagnosis) checkWritesDelayed() {
 		return
 	}
 	perBroker := bytes.Level.Value / float64(max(1, bytes.Brokers))
-	quota := nearestQuota(d.Image.ClientQuotas(), perBroker)
+	quota := nearestQuota(d.Image.ClientQuotas(), perBroker, d.aclsAt(d.Subject.Name, never-1).Writers(d.Subject.Name))
 	if quota == nil {
 		return
 	}
@@ -59,13 +59,23 @@ func (d *diagnosis) checkWritesDelayed() {
 
 // nearestQuota returns the producer quota that is closest to a rate, or nil if none is close. The rate comes from a sample. It may be well
 // above the quota, because a broker accepts each request before it throttles the next.
-func nearestQuota(quotas *image.ClientQuotasImage, rate float64) (nearest *image.ClientQuota) {
+func nearestQuota(quotas *image.ClientQuotasImage, rate float64, writers []string) (nearest *image.ClientQuota) {
 	const lowest, highest = 0.8, 2
 	for q := range quotas.All() {
 		isClose := q.Key == "producer_byte_rate" && rate >= lowest*q.Value && rate <= highest*q.Value
-		if isClose && (nearest == nil || math.Abs(rate-q.Value) < math.Abs(rate-nearest.Value)) {
+		if isClose && mayLimit(userOf(q.Entity), writers) && (nearest == nil || math.Abs(rate-q.Value) < math.Abs(rate-nearest.Value)) {
 			nearest = &q
 		}
 	}
 	return nearest
+}
+
+// userOf returns the principal that a quota is limited to, or "".
+func userOf(entity []image.QuotaEntity) string {
+	for _, part := range entity {
+		if part.Type == "user" && part.Name != nil {
+			return "User:" + *part.Name
+		}
+	}
+	return ""
 }

@@ -22,9 +22,18 @@ func TestWritesDelayed(t *testing.T) {
 			c.Measure(signals.Batches, time.Minute, 0, values(age))
 		}
 	}
+	writtenOnlyBy := func(user string) func(*clustertest.Cluster) {
+		return func(c *clustertest.Cluster) {
+			c.Metadata(fmt.Sprintf(`AccessControlEntryRecord {"id":"$77","resourceType":2,"resourceName":"orders","patternType":3,`+
+				`"principal":"User:%s","host":"*","operation":4,"permissionType":3}`, user))
+			write(6500, 0.01, 60)(c)
+		}
+	}
 	const delayed = "warning writesDelayed: topic orders"
 	clustertest.CheckRule(t, "writesDelayed", clustertest.Cases{
 		"throttled":                        {write(6500, 0.01, 60), []string{delayed, delayed}},
+		"the quota is a writer's":          {writtenOnlyBy("shop"), []string{delayed, delayed}},
+		"the quota is another user's":      {writtenOnlyBy("importer"), nil},
 		"delayed far below the quota":      {write(100_000, 0.01, 60), nil},
 		"a backfill near the quota":        {write(6500, 0.01, 3600), nil},
 		"at the quota, without a delay":    {write(6500, 0.01, 0.01), nil},

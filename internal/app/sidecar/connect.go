@@ -6,12 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/kraftside/kraftside/internal/collect/connectstatus"
 	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
@@ -83,7 +80,7 @@ func (s *Sidecar) updateStatusReaders(previous []*connectstatus.Reader, v *pipel
 	for _, topic := range topics {
 		if !slices.ContainsFunc(readers, func(r *connectstatus.Reader) bool { return r.Topic == topic }) {
 			readers = append(readers, &connectstatus.Reader{
-				Topic: topic, Broker: func(id kafka.NodeID) kmsg.Requestor { return backpressure.Broker(s.clients.queries, id) },
+				Topic: topic, Broker: s.queriedBroker,
 			})
 		}
 	}

@@ -34,7 +34,7 @@ func (s *Sidecar) newContacts() *contact.Watcher {
 		Controllers: s.networkOf(s.clients.controllerAccess, nil),
 		IsHurried:   func() bool { return s.isOneShot() && !s.hasAnswered.Load() },
 		Offset: func(ctx context.Context, id kafka.NodeID) (kafka.Offset, error) {
-			resp, err := kafkaclient.APIVersions(ctx, backpressure.Broker(s.clients.queries, id))
+			resp, err := kafkaclient.APIVersions(ctx, s.queriedBroker(id))
 			if err != nil {
 				return kafka.UnknownOffset, err
 			}

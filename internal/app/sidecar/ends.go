@@ -42,7 +42,7 @@ func (s *Sidecar) queryWithTransactions(ctx context.Context, id kafka.NodeID, q 
 func (s *Sidecar) liveBrokers() (brokers []kmsg.Requestor) {
 	for b := range s.View().Image.Cluster().Brokers() {
 		if !b.Fenced {
-			brokers = append(brokers, backpressure.Broker(s.clients.queries, b.ID))
+			brokers = append(brokers, s.queriedBroker(b.ID))
 		}
 	}
 	return brokers
@@ -145,7 +145,7 @@ func (s *Sidecar) newEndsReader(id kafka.NodeID) logends.Reader {
 	if s.ends.disk != nil {
 		return s.ends.disk
 	}
-	broker := logends.NewBroker(id, backpressure.Broker(s.clients.queries, id))
+	broker := logends.NewBroker(id, s.queriedBroker(id))
 	if s.config.Lag.FetchBatchHeaders {
 		return broker.WithBatchHeaders()
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/replicalag"
 	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -44,7 +43,7 @@ func (s *Sidecar) readReplicaLag(ctx context.Context, meter *replicalag.Meter) {
 			return isOwn(id) && exists && !b.Fenced && !b.InControlledShutdown
 		},
 		Broker: func(id kafka.NodeID) logends.Reader {
-			return logends.NewBroker(id, backpressure.Broker(s.clients.queries, id))
+			return logends.NewBroker(id, s.queriedBroker(id))
 		},
 	}
 	ctx, cancel := inflight.WithTimeout(ctx, replicaLagTimeout)

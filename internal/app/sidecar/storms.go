@@ -7,7 +7,6 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/collect/stormwatch"
-	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/kafka"
 )
 
@@ -23,7 +22,7 @@ func (s *Sidecar) tailSource(id kafka.NodeID) batchheaders.Source {
 	case s.ends.disk != nil:
 		return batchheaders.Disk{Reader: s.recentReader(id), Dirs: s.offsetsDirs()}
 	case s.config.Lag.FetchBatchHeaders:
-		return batchheaders.Fetcher{Reader: s.recentReader(id), Broker: backpressure.Broker(s.clients.queries, id)}
+		return batchheaders.Fetcher{Reader: s.recentReader(id), Broker: s.queriedBroker(id)}
 	case id == s.node && len(s.localDirs()) > 0:
 		return batchheaders.Disk{Reader: logends.NewDir(s.offsetsDirs()), Dirs: s.offsetsDirs()}
 	}

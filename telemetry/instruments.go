@@ -58,6 +58,12 @@ var observed = []instrument{
 	{"kraftside.broker.inbound_packet_rate", "", false, "TCP segments with data that the local broker's listeners receive per second."},
 	{"kraftside.broker.open_files", "", false, "File descriptors of the local broker; absent unless its process is visible."},
 	{"kraftside.broker.open_files.limit", "", false, "Limit on the local broker's file descriptors."},
+	{"kraftside.topic.replication_delay", "s", false, "The broker's replication delay in each of its slowest topics."},
+	{"kraftside.topic.written_byte_rate", "", false, "Bytes per second written to each of the local broker's busiest topics."},
+	{"kraftside.topic.written_batch_rate", "", false, "Batches per second in each of the local broker's busiest topics."},
+	{"kraftside.topic.batch_size", "By", false, "Mean batch size in each of the local broker's busiest topics."},
+	{"kraftside.topic.new_producer_rate", "", false, "New producer IDs per second in each of the local broker's busiest topics."},
+	{"kraftside.topic.batch_age", "s", false, "Age of a batch when it was appended to each of the local broker's busiest topics."},
 	{"kraftside.metadata.silent", "s", false, "Time since the metadata source last responded; 0 while it is responding."},
 
 	{"kraftside.metadata.offset", "", false, "Offset of the last metadata record in the image; absent until a record has been read."},

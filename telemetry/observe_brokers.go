@@ -79,16 +79,33 @@ var signalMetrics = map[signals.Kind]string{
 	signals.OpenFiles:         "kraftside.broker.open_files",
 }
 
-// signals records the signals of the brokers that this process is responsible for. Its peers report their own.
+var topicSignalMetrics = map[signals.Kind]string{
+	signals.ReplicationDelay: "kraftside.topic.replication_delay",
+	signals.WrittenBytes:     "kraftside.topic.written_byte_rate",
+	signals.WrittenBatches:   "kraftside.topic.written_batch_rate",
+	signals.BatchSize:        "kraftside.topic.batch_size",
+	signals.NewProducers:     "kraftside.topic.new_producer_rate",
+	signals.BatchAge:         "kraftside.topic.batch_age",
+}
+
+// signals records the signals of the brokers that this process is responsible for, and of their topics. Its peers report their own.
 func (r *reading) signals(v *pipeline.View) {
+	now := r.meter.o.Now().UnixMilli()
 	for b := range v.Image.Cluster().Brokers() {
 		if v.Scope != pipeline.All && b.ID != v.NodeID {
 			continue
 		}
-		for _, s := range v.Readings.Signals(subject.OfBroker(b.ID), r.meter.o.Now().UnixMilli()) {
+		for _, s := range v.Readings.Signals(subject.OfBroker(b.ID), now) {
 			r.set(signalMetrics[s.Kind], s.Level.Value, "broker", nodeText(b.ID))
 			if s.Level.Limit > 0 {
 				r.set(signalMetrics[s.Kind]+".limit", s.Level.Limit, "broker", nodeText(b.ID))
+			}
+		}
+		var topics []signals.Value
+		v.Readings.WithSignals(func(board *signals.Board) { topics = board.TopicsOn(b.ID, now) })
+		for _, t := range topics {
+			if name, isExported := topicSignalMetrics[t.Kind]; isExported {
+				r.set(name, t.Value, "broker", nodeText(b.ID), "topic", humanize.Escape(t.Topic))
 			}
 		}
 	}

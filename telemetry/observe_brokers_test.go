@@ -38,6 +38,12 @@ func fillingMeter(t *testing.T, cluster string) *Meter {
 		{Kind: signals.WrittenBytes, Value: 8000}, {Kind: signals.WrittenBatches, Value: 20}, {Kind: signals.BatchSize, Value: 400},
 		{Kind: signals.NewProducers, Value: 0.5}, {Kind: signals.BatchAge, Value: 0.25},
 	}}
+	for _, reading := range []*signals.Reading{&probed, &batches} {
+		for _, value := range reading.Values {
+			value.Topic = "orders"
+			reading.Values = append(reading.Values, value)
+		}
+	}
 	all := []signals.Reading{host, probed, batches}
 	registry.Learn([]readings.Report{{Observer: 2, Nodes: []readings.Node{{ID: 2, Disks: disks, Signals: all}}}}, now)
 	registry.Update(1, func(n *readings.Node) { n.Disks = disks })
@@ -75,6 +81,14 @@ func TestBrokerSamples(t *testing.T) {
 		`kraftside_disk_size_bytes{broker="1",dir="/data"} 1000`,
 		`kraftside_disk_until_full_seconds{broker="1",dir="/data"} 90`,
 	}, regexp.MustCompile(`(?m)^kraftside_(broker_|disk|cluster_finding).*`).FindAllString(text, -1))
+	require.Equal(t, []string{
+		`kraftside_topic_batch_age_seconds{broker="1",topic="orders"} 0.25`,
+		`kraftside_topic_batch_size_bytes{broker="1",topic="orders"} 400`,
+		`kraftside_topic_new_producer_rate{broker="1",topic="orders"} 0.5`,
+		`kraftside_topic_replication_delay_seconds{broker="1",topic="orders"} 0.03`,
+		`kraftside_topic_written_batch_rate{broker="1",topic="orders"} 20`,
+		`kraftside_topic_written_byte_rate{broker="1",topic="orders"} 8000`,
+	}, regexp.MustCompile(`(?m)^kraftside_topic_.*topic="orders".*`).FindAllString(text, -1))
 }
 
 // silentMeter returns the meter of a process in whose cluster the topic orders has exceeded its max-silence.

@@ -166,3 +166,15 @@ func (b *Board) Abnormal(kind Kind, now int64) (brokers []kafka.NodeID, topics [
 	slices.Sort(topics)
 	return brokers, topics
 }
+
+// TopicsOn returns the last values of the topics that a broker leads, each limited to that broker's partitions.
+func (b *Board) TopicsOn(id kafka.NodeID, now int64) (all []Value) {
+	for name, of := range b.topics {
+		for _, p := range of.parts {
+			if p.broker == id && now-p.at <= window {
+				all = append(all, Value{Kind: Definitions[p.index].Kind, Topic: name, Value: p.value})
+			}
+		}
+	}
+	return all
+}

@@ -9,7 +9,6 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/connectstatus"
 	"github.com/kraftside/kraftside/internal/collect/schedule"
 	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 )
 

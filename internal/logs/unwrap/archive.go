@@ -53,9 +53,15 @@ type Input struct {
 }
 
 // Walk calls visit with each file of a zip or tar archive, or with the input itself if it is none. The text is decompressed and in UTF-8.
-// A file in an archive is named ARCHIVE:PATH. Walk stops at the first error.
+// A file in an archive is named ARCHIVE:PATH. Walk stops at the first error. Reading a text fails if the input expands far more than a
+// log does (expansion.go).
 func Walk(in Input, visit func(name string, text io.Reader) error) error {
 	w := walker{visit: visit, bytesLeft: maxUnpacked}
+	if in.At != nil {
+		w.expansion.packed = in.Size
+	} else {
+		in.Reader = &countingReader{r: in.Reader, total: &w.expansion.packed}
+	}
 	if err := w.walk(in, 0); err != nil {
 		return err
 	}
@@ -71,6 +77,7 @@ type walker struct {
 	// files counts the entries of archives so far. bytesLeft is how much more they may unpack to.
 	files     int
 	bytesLeft int64
+	expansion expansion
 }
 
 func (w *walker) walk(in Input, depth int) error {
@@ -106,11 +113,14 @@ func (w *walker) walk(in Input, depth int) error {
 	if err != nil {
 		return err
 	}
+	if depth > 0 {
+		text = &stickyReader{r: &unpackedReader{r: text, expansion: &w.expansion}}
+	}
 	w.hasVisited = true
 	return w.visit(in.Name, text)
 }
 
-// walkUnpacked continues with the content of an archive's entry or of a compressed file. A log that is only compressed has no limit,
+// walkUnpacked continues with the content of an archive's entry or of a compressed file. A log that is only compressed has no size limit,
 // like one that is not.
 func (w *walker) walkUnpacked(name string, r io.Reader, depth int) error {
 	if isOnlyCompressed := depth == 0 && w.files == 0; !isOnlyCompressed {

@@ -72,9 +72,9 @@ func TestArchivesPastALimitAreRefusedUnread(t *testing.T) {
 
 func TestCompressionInsideAnArchiveCounts(t *testing.T) {
 	const limit = 1 << 20
-	large := logforms.Gzip(bytes.Repeat([]byte("a\n"), limit))
+	large := logforms.Gzip(bytes.Repeat([]byte("02:00:00 INFO a\n"), limit/8))
 	_, err := walkAll(&walker{bytesLeft: limit}, logforms.Zip(logforms.File{Name: "a.log.gz", Content: large}))
 	assert.ErrorIs(t, err, errTooLarge)
 	_, err = walkAll(&walker{bytesLeft: limit}, large)
-	assert.NoError(t, err, "a log that is only compressed has no limit")
+	assert.NoError(t, err, "a log that is only compressed has no size limit")
 }

@@ -3,6 +3,7 @@ package unwrap
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"io"
@@ -58,7 +59,9 @@ func findHeader(sample []byte) *header {
 }
 
 func parseHeader(line []byte, delimiter rune) (columns []field) {
-	row, err := newCSVReader(bytes.NewReader(line), delimiter).Read()
+	rows := csv.NewReader(bytes.NewReader(line))
+	rows.Comma, rows.LazyQuotes = delimiter, true
+	row, err := rows.Read()
 	if err != nil {
 		return nil
 	}
@@ -74,61 +77,67 @@ func parseHeader(line []byte, delimiter rune) (columns []field) {
 	return columns
 }
 
-func newCSVReader(r io.Reader, delimiter rune) *csv.Reader {
-	rows := csv.NewReader(r)
-	rows.Comma = delimiter
-	rows.LazyQuotes = true
-	rows.FieldsPerRecord = -1
-	rows.ReuseRecord = true
-	return rows
-}
+var errUnclosedQuote = errors.New("one of its cells lacks a closing quote, so the rows after it may be missing")
 
-// maxRow is lower than maxRecord, because each delimiter in a row costs the reader 40 bytes.
-const maxRow = 1 << 20
-
-var errLongRow = errors.New("one of its rows exceeds 1 MiB, or lacks a closing quote")
-
+// readCSV continues after a row from which lines were lost, and reports the loss at the end.
 func readCSV(input *bufio.Reader, h *header, add func(*Line) error) error {
 	if _, err := input.Discard(h.end); err != nil {
 		return err
 	}
-	var left int64
-	rows := newCSVReader(&limitedReader{r: input, left: &left, err: errLongRow}, h.delimiter)
-	rows.TrimLeadingSpace = h.isSpaced
+	rows := rowReader{columns: h.columns, cells: cellReader{input: input, delimiter: byte(h.delimiter), isSpaced: h.isSpaced}}
 	var r record
-	var cell []byte
 	var unwrapper wrapperReader
 	for {
-		left = maxRow
-		row, err := rows.Read()
-		if errors.Is(err, io.EOF) {
-			return nil
+		readErr := rows.read(&r)
+		if len(r.get(message)) > 0 {
+			unwrapper.open(&r)
+			if err := add(r.line()); err != nil {
+				return err
+			}
 		}
-		if err != nil {
-			return err
+		if errors.Is(readErr, io.EOF) {
+			return cmp.Or(rows.quoteErr, rows.cells.overflow.err)
 		}
-		r.reset()
-		for i, text := range h.rejoin(row) {
-			cell = append(cell[:0], text...)
-			r.set(h.columns[i], cell)
-		}
-		if len(r.get(message)) == 0 {
-			continue
-		}
-		unwrapper.open(&r)
-		if err := add(r.line()); err != nil {
-			return err
+		if readErr != nil {
+			return readErr
 		}
 	}
 }
 
-// rejoin adds surplus cells to the last column. Not every tool quotes a message that contains the delimiter.
-func (h *header) rejoin(row []string) []string {
-	last := len(h.columns) - 1
-	if len(row) <= len(h.columns) {
-		return row
+// rowReader reads the rows of a table as records.
+type rowReader struct {
+	columns []field
+	cells   cellReader
+	// quoteErr is errUnclosedQuote once a cell has ended at a quote of a later row, and is not the message, which would keep that text.
+	quoteErr error
+}
+
+// read sets r to the next row, or to the part of the row that precedes an error.
+func (t *rowReader) read(r *record) error {
+	r.reset()
+	for i, column := range t.columns {
+		t.cells.reset()
+		hasNext, err := t.cells.read()
+		if hasNext && i == len(t.columns)-1 {
+			hasNext, err = false, t.readSurplus()
+		}
+		if t.cells.hasStrayQuote && bytes.Contains(t.cells.text, []byte("\n")) && column.role != message {
+			t.quoteErr = errUnclosedQuote
+		}
+		r.set(column, t.cells.text)
+		if !hasNext {
+			return err
+		}
 	}
-	delimiter := string(h.delimiter)
-	row[last] = strings.TrimRight(strings.Join(row[last:], delimiter), delimiter)
-	return row[:last+1]
+	return nil
+}
+
+// readSurplus adds the remaining cells to the last column. Not every tool quotes a message that contains the delimiter.
+func (t *rowReader) readSurplus() (err error) {
+	for hasNext := true; hasNext; {
+		t.cells.append(t.cells.delimiter)
+		hasNext, err = t.cells.read()
+	}
+	t.cells.text = bytes.TrimRight(t.cells.text, string(rune(t.cells.delimiter)))
+	return err
 }

@@ -10,7 +10,11 @@ import (
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
-var errIncompleteJSON = errors.New("its JSON ends in the middle of a value")
+var (
+	errIncompleteJSON = errors.New("its JSON ends in the middle of a value")
+	errInvalidJSON    = errors.New("its JSON has a syntax error, so some entries may be missing")
+	errDeepJSON       = errors.New("its JSON has more than 4 MiB that are nested over 64 levels deep")
+)
 
 // findJSONExport returns where an export begins, or -1. A title, a command or a Markdown fence may precede it, but no line of a log.
 func findJSONExport(sample []byte) (start int) {
@@ -25,6 +29,12 @@ func findJSONExport(sample []byte) (start int) {
 		start += len(line) + 1
 	}
 	return -1
+}
+
+// endsInLongJSONLine reports whether a sample may be JSON in which one long value hides the records.
+func endsInLongJSONLine(sample []byte) bool {
+	lastLine := sample[bytes.LastIndexByte(sample, '\n')+1:]
+	return len(sample) == sampleSize && len(lastLine) > MaxLine && hasAnyPrefix(bytes.TrimSpace(sample), "{", "[")
 }
 
 // isJSONExport reports whether an input is a JSON document with records, or a sequence of a log service's records. An application's own
@@ -76,7 +86,8 @@ func hasOwnJSONLines(sample []byte) bool {
 	return 2*own > objects
 }
 
-// readJSON passes the records of one or more JSON values to add. After a syntax error, it also returns the input that it has buffered.
+// readJSON passes the records of one or more JSON values to add. After a syntax error, it also returns the input that it has buffered,
+// and errInvalidJSON unless the error is at the start of a value, as in a line of text.
 func readJSON(input io.Reader, add func(*Line) error) (unread []byte, _ error) {
 	var unwrapper wrapperReader
 	var w jsonWalker
@@ -90,7 +101,12 @@ func readJSON(input io.Reader, add func(*Line) error) (unread []byte, _ error) {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, errIncompleteJSON
 	case errors.As(err, &syntax):
-		return append([]byte{}, w.decoder.UnreadBuffer()...), err
+		unread = append([]byte{}, w.decoder.UnreadBuffer()...)
+		// A line such as "[2027-01-03 02:00:00] INFO" starts like an array with one element.
+		if kind, length := w.decoder.StackIndex(w.decoder.StackDepth()); kind == 0 || w.decoder.StackDepth() == 1 && length <= 1 {
+			return unread, nil
+		}
+		return unread, errInvalidJSON
 	}
 	return nil, err
 }
@@ -118,12 +134,16 @@ type jsonWalker struct {
 const (
 	maxArrayDepth  = 4
 	maxObjectDepth = 32
+	// maxToken limits the bytes that are read for one token, which jsonCutter keeps shorter, and for a whole value below maxSkippedDepth.
+	// The decoder holds the name of each enclosing member in memory.
+	maxToken        = 4 * maxValue
+	maxSkippedDepth = 64
 	// maxPaths limits the paths whose meaning is cached, and maxPath their length.
 	maxPaths, maxPath = 4096, 256
 )
 
 func (w *jsonWalker) reset(input io.Reader) {
-	limited := &limitedReader{r: input, left: &w.left, err: errLongRecord}
+	limited := &limitedReader{r: input, left: &w.left, err: errDeepJSON}
 	w.decoder.Reset(limited, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	w.path = w.path[:0]
 }
@@ -155,7 +175,7 @@ type position struct {
 }
 
 func (w *jsonWalker) peek() jsontext.Kind {
-	w.left = maxRecord
+	w.left = maxToken
 	return w.decoder.PeekKind()
 }
 
@@ -168,11 +188,23 @@ func (w *jsonWalker) readValue(at position) error {
 		w.takeScalar(at, kind == '"')
 		return nil
 	case w.decoder.StackDepth() > maxObjectDepth, kind == '[' && at.depth == maxArrayDepth:
-		return w.decoder.SkipValue()
+		return w.skipValue()
 	case kind == '{':
 		return w.readObject(at)
 	}
 	return w.readArray(at)
+}
+
+// skipValue skips an object or an array of any size.
+func (w *jsonWalker) skipValue() error {
+	for depth := w.decoder.StackDepth(); ; {
+		if w.decoder.StackDepth() <= maxSkippedDepth {
+			w.left = maxToken
+		}
+		if _, err := w.decoder.ReadToken(); err != nil || w.decoder.StackDepth() == depth {
+			return err
+		}
+	}
 }
 
 // readScalar sets w.text, which is empty unless the value is a string or a number.

@@ -30,3 +30,15 @@ func (s *stickyReader) Read(b []byte) (n int, _ error) {
 	}
 	return n, s.err
 }
+
+// countingReader adds the number of bytes that it reads to total.
+type countingReader struct {
+	r     io.Reader
+	total *int64
+}
+
+func (c *countingReader) Read(b []byte) (int, error) {
+	n, err := c.r.Read(b)
+	*c.total += int64(n)
+	return n, err
+}

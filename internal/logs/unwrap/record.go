@@ -3,22 +3,17 @@ package unwrap
 import (
 	"bytes"
 	"encoding/json/jsontext"
-	"errors"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
 const (
-	// maxRecord limits one row of a table and one value in JSON. No log service accepts a larger entry.
-	maxRecord = 4 << 20
 	// maxName limits the name of an instance or a process, and a detail.
 	maxName = 120
 	// maxDetails limits the details of one record together.
 	maxDetails = 1 << 10
 )
-
-var errLongRecord = errors.New("one of its entries exceeds 4 MiB")
 
 // record collects the fields of one row of a table, or of one JSON object.
 type record struct {
@@ -84,7 +79,7 @@ func (r *record) set(f field, text []byte) {
 		text = bytes.Trim(text[:min(len(text), maxName)], `"`) // Datadog quotes these twice
 	}
 	if isPreferred || f.role == timestamp {
-		*current = value{f, append(current.text[:0], text[:min(len(text), maxRecord/4)]...)}
+		*current = value{f, append(current.text[:0], text[:min(len(text), maxValue)]...)}
 	}
 }
 

@@ -7,6 +7,7 @@ package unwrap
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"unicode/utf8"
@@ -42,6 +43,8 @@ const (
 	MaxLine = 64 << 10
 	// sampleSize is how much of an input decides its format.
 	sampleSize = 256 << 10
+	// longSampleSize replaces sampleSize for JSON that starts with a long value.
+	longSampleSize = 4 * maxValue
 	// maxTitleLines is the number of lines that may precede a table or a JSON document.
 	maxTitleLines = 10
 )
@@ -52,7 +55,8 @@ type Reader struct {
 	input  bufio.Reader
 }
 
-// Read passes each line of a text to take. After an error, the lines before it have been passed.
+// Read passes each line of a text to take. After an error, the lines before it have been passed. A line that is too long is cut, which is
+// no error. If an oversized or malformed entry of an export loses whole lines, Read continues, and returns an error at the end.
 func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
 	if r.input.Size() == 0 {
 		r.input = *bufio.NewReaderSize(nil, sampleSize)
@@ -64,16 +68,23 @@ func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
 	}
 	r.sorter.reset(take)
 	var err error
+	input, cutter := &r.input, &jsonCutter{r: &r.input}
 	header, jsonStart := findHeader(sample), findJSONExport(sample)
+	if header == nil && jsonStart < 0 && endsInLongJSONLine(sample) {
+		input = bufio.NewReaderSize(&stickyReader{r: cutter}, longSampleSize)
+		longSample, _ := input.Peek(longSampleSize) // the last read returns the error
+		jsonStart = findJSONExport(longSample)
+		sample = longSample[:min(len(longSample), sampleSize)]
+	}
 	switch {
 	case header != nil && header.has(message):
-		err = readCSV(&r.input, header, r.sorter.add)
+		err = readCSV(input, header, r.sorter.add)
 	case jsonStart >= 0:
-		_, _ = r.input.Discard(jsonStart) // the bytes are buffered
-		err = r.readJSON()
+		_, _ = input.Discard(jsonStart) // the bytes are buffered
+		err = cmp.Or(r.readJSON(input), cutter.overflow.err)
 	default:
 		r.sorter.summary.LacksMessages = header != nil
-		err = readText(&r.input, detectLayout(sample), &r.sorter)
+		err = readText(input, detectLayout(sample), &r.sorter)
 	}
 	r.sorter.flush()
 	if errors.Is(err, errEnough) {
@@ -83,13 +94,20 @@ func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
 }
 
 // readJSON reads the input as text from its first syntax error on, because a file with one object per line can have other lines too.
-func (r *Reader) readJSON() error {
-	unread, err := readJSON(&r.input, r.sorter.add)
+func (r *Reader) readJSON(input io.Reader) error {
+	cutter := &jsonCutter{r: input}
+	unread, err := readJSON(cutter, r.sorter.add)
 	if unread == nil {
-		return err
+		return cmp.Or(err, cutter.overflow.err)
 	}
-	rest := bufio.NewReaderSize(io.MultiReader(bytes.NewReader(unread), &r.input), MaxLine)
-	return readText(rest, layout{}, &r.sorter)
+	rest := bufio.NewReaderSize(&stickyReader{r: io.MultiReader(bytes.NewReader(unread), input)}, MaxLine)
+	switch start, _ := rest.Peek(MaxLine); {
+	case string(bytes.TrimSpace(start)) == "```": // the end of a Markdown fence
+		_, _ = rest.Discard(len(start)) // the bytes are buffered
+	case len(start) == MaxLine && !bytes.Contains(start, []byte("\n")):
+		err = errInvalidJSON // the line is cut, and can hold any number of records
+	}
+	return cmp.Or(readText(rest, layout{}, &r.sorter), err, cutter.overflow.err)
 }
 
 func isBinary(sample []byte) bool {
@@ -99,9 +117,15 @@ func isBinary(sample []byte) bool {
 	return zeros > 1 && (20*zeros > len(start) || !utf8.Valid(start[:len(start)/2]))
 }
 
-// lacksLineFeeds reports whether the lines end with carriage returns alone, which would make the whole log one line.
+// lacksLineFeeds reports whether the lines end with carriage returns alone, which would make the whole log one line. The cells of
+// such a table can still contain line feeds.
 func lacksLineFeeds(sample []byte) bool {
-	return bytes.Count(sample, []byte("\r")) > 1 && !bytes.Contains(sample, []byte("\n"))
+	firstLine, _, hasLineFeed := bytes.Cut(sample, []byte("\n"))
+	if !hasLineFeed {
+		return bytes.Count(sample, []byte("\r")) > 1
+	}
+	firstRow, _, hasNextRow := bytes.Cut(bytes.TrimSpace(firstLine), []byte("\r"))
+	return hasNextRow && findHeader(firstRow) != nil
 }
 
 // layout is what tools have added to the lines of a text.

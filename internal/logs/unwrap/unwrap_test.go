@@ -124,7 +124,7 @@ func TestExportsAsPeopleSaveThem(t *testing.T) {
 	for name, rows := range map[string][]string{
 		"title and empty rows": {"Exported logs,,", "", "Date , Message,", "2027-01-03T02:00:00Z,\"" + want[0] + "\",", ",,", "," + want[1], "," + want[2]},
 		"spaces":               {"time, message", `1798941600000, "` + want[0] + `"`, "1798941601000, " + want[1], "1798941602000, " + want[2]},
-		"JSON in a fence":      {"$ aws logs get-log-events", "```json", `["` + strings.Join(want, `", "`) + `"]`},
+		"JSON in a fence":      {"$ aws logs get-log-events", "```json", `["` + strings.Join(want, `", "`) + `"]`, "```"},
 		"unquoted":             {"time,message", "1798941600000," + want[0], "1798941601000," + want[1], "1798941602000," + want[2]},
 		"rounded times":        {"timestamp\tmessage", "1.79894E+12\t" + want[2], "1.79894E+12\t" + want[1], "1.79894E+12\t" + want[0]},
 		"only messages":        {"@message", `"` + want[2] + `"`, want[1], `"` + want[0] + `"`},
@@ -136,17 +136,28 @@ func TestExportsAsPeopleSaveThem(t *testing.T) {
 func TestBrokenExportsYieldWhatTheyHave(t *testing.T) {
 	const first = `{"log":"a\n","time":"2027-01-03T02:00:00Z"}`
 	assert.Equal(t, []string{"a", "not JSON", first}, linesOf(t, first, "not JSON", first))
+	assert.Len(t, linesOf(t, first, "[2027-01-03 02:00:00] INFO b"), 2)
 	failure := errors.New("the disk has failed")
 	for want, input := range map[error]io.Reader{
 		errIncompleteJSON: strings.NewReader("[" + first + `,{"log":"b`),
-		errLongRecord:     strings.NewReader("[" + first + `,{"log":"` + strings.Repeat("b", 2*maxRecord)),
-		errLongRow:        strings.NewReader("time,message\n,a\n,\"" + strings.Repeat("b\n", maxRow)),
+		errDeepJSON:       strings.NewReader("[" + first + "," + strings.Repeat("[", 2*maxSkippedDepth) + strings.Repeat("1,", maxToken)),
+		errUnclosedQuote:  strings.NewReader("time,message\n,a\n,\""),
 		failure:           io.MultiReader(strings.NewReader("a\n"), iotest.ErrReader(failure)),
 	} {
 		lines, _, err := unwrapped(input)
 		assert.ErrorIs(t, err, want)
 		assert.Equal(t, []string{"a"}, lines[:min(len(lines), 2)], want)
 	}
+}
+
+func TestSpacedCellsKeepTheirTabs(t *testing.T) {
+	assert.Equal(t, []string{"a", "\tat x.Y.z(Y.java:1)"}, linesOf(t, "time, message", ", a", ", \tat x.Y.z(Y.java:1)"))
+}
+
+func TestTableWithCarriageReturnsIsRejected(t *testing.T) {
+	_, summary, err := unwrapped(strings.NewReader("time,message\r,\"a\nb\"\r,c\r"))
+	require.NoError(t, err)
+	assert.True(t, summary.IsBinary)
 }
 
 // timedLines yields lines of 1 KiB whose times differ by a step.

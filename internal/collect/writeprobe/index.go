@@ -38,6 +38,8 @@ type leader struct {
 	// silentSince is as in readings.Node. isPresumedFailed is set once presumeFailed has acted on it.
 	silentSince      time.Time
 	isPresumedFailed bool
+	// tails is set from the moment when the broker's process seems to be gone until it responds again.
+	tails map[tenure][]batchRun
 
 	probing // belongs to the round that is under way
 }
@@ -106,7 +108,9 @@ func (l *leader) replace(led []tenure, before, after *image.MetadataImage) (ende
 	b, isRegistered := after.Cluster().Broker(l.id)
 	earlier, wasRegistered := before.Cluster().Broker(l.id)
 	hasRestarted := isRegistered && wasRegistered && b.Epoch != earlier.Epoch
-	hasFailed := isRegistered && b.Fenced && !b.InControlledShutdown && !hasRestarted // a new registration hides how the last one ended
+	hasFailed := isRegistered && b.Fenced && !b.InControlledShutdown && !hasRestarted
+	// A new registration hides how the last one ended, but a controlled shutdown would have moved the leaders before the process exited.
+	hasFailed = hasFailed || hasRestarted && l.tails != nil && !earlier.InControlledShutdown
 	kept := make(map[tenure]position, len(l.positions))
 	var old, now image.Partition
 	for _, t := range l.led {
@@ -119,16 +123,16 @@ func (l *leader) replace(led []tenure, before, after *image.MetadataImage) (ende
 			}
 		case t.find(before, &old) && !slices.Contains(old.Isr, now.Leader): // which includes having no leader
 			// The new leader may also have just joined the ISR, as in a rolling restart.
-			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed, mayBeUnclean: hasFailed})
+			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed, mayBeUnclean: hasFailed, tail: l.tails[t]})
 		case hasFailed, hasRestarted:
-			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed})
+			ended = append(ended, election{tenure: t, position: last, oldLeader: l.id, hasFailed: hasFailed, tail: l.tails[t]})
 		}
 	}
 	l.led, l.positions = led, kept
 	return ended
 }
 
-// presumeFailed returns all tenures of a broker that has been silent for long enough to be fenced, once. A sidecar that reads its broker's
+// presumeFailed returns all tenures of a broker that has exited, or been silent for long enough to be fenced, once. A sidecar that reads its broker's
 // copy of the metadata log does not see that, and the broker truncates its logs as soon as it returns.
 func (l *leader) presumeFailed(m *image.MetadataImage, now time.Time) (ended []election) {
 	const sessionTimeout = 9 * time.Second // the default
@@ -137,12 +141,13 @@ func (l *leader) presumeFailed(m *image.MetadataImage, now time.Time) (ended []e
 	if b, isRegistered := m.Cluster().Broker(l.id); !isRegistered || b.InControlledShutdown {
 		return nil
 	}
-	if l.silentSince.IsZero() || now.Sub(l.silentSince) < sessionTimeout || l.isPresumedFailed {
+	isGone := l.tails != nil || !l.silentSince.IsZero() && now.Sub(l.silentSince) >= sessionTimeout
+	if !isGone || l.isPresumedFailed {
 		return nil
 	}
 	l.isPresumedFailed = true
 	for _, t := range l.led {
-		ended = append(ended, election{tenure: t, position: l.positions[t], oldLeader: l.id, hasFailed: true})
+		ended = append(ended, election{tenure: t, position: l.positions[t], oldLeader: l.id, hasFailed: true, tail: l.tails[t]})
 	}
 	return ended
 }
@@ -152,7 +157,7 @@ func (l *leader) setSilent(isSilent bool) (since int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !isSilent {
-		l.silentSince, l.isPresumedFailed = time.Time{}, false
+		l.silentSince, l.isPresumedFailed, l.tails = time.Time{}, false, nil
 		return 0
 	}
 	if l.silentSince.IsZero() {

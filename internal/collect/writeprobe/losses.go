@@ -11,7 +11,6 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
-	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
 	"github.com/kraftside/kraftside/internal/requests/refusal"
 	"github.com/kraftside/kraftside/kafka"
@@ -19,7 +18,7 @@ import (
 )
 
 // This file finds the messages that an election has discarded. It compares how far the old leader's log is known to have reached with
-// where its epoch ends in the new leader's log. A sidecar also reads its failed broker's files, which stay until that broker restarts.
+// where its epoch ends in the new leader's log. A sidecar also reads its failed broker's files: see tails.go.
 
 const (
 	// maxSearched limits the partitions of one request, and maxAttempts the requests about one partition.
@@ -38,9 +37,11 @@ type election struct {
 	hasFailed bool
 	// mayBeUnclean is set after a failure, unless the next leader is known to have been in sync. Any message may then have been committed.
 	mayBeUnclean bool
-	noticedAt    time.Time
-	attempts     int
-	isDone       bool
+	// tail is what the old leader's files held when it failed, or nil.
+	tail      []batchRun
+	noticedAt time.Time
+	attempts  int
+	isDone    bool
 }
 
 // losses holds the elections that have not been examined, and the results by old leader.
@@ -132,19 +133,19 @@ func (p *Prober) discardedFrom(ctx context.Context, e *election, boundary int64,
 	found := readings.DiscardedRange{Topic: e.Topic, Partition: e.Number, First: boundary, Committed: max(0, e.watermark-boundary)}
 	found.MayBeUnclean = e.mayBeUnclean
 	end, resent := e.end, int64(0)
+	var tail []batchRun
 	if isLocal && p.Disk != nil {
-		// A batch of a later epoch shows that the broker has already truncated its log, and follows the new leader.
-		_ = p.Disk.Headers(ctx, e.Partition, boundary, func(h *recordbatch.Header) bool { // a Disk returns no error
-			if h.LeaderEpoch > e.Epoch.Epoch {
-				return false
-			}
-			end = max(end, int64(h.NextOffset()))
-			// Idempotence requires acks=all, so that producer got no acknowledgment for what an in-sync replica lacks.
-			if h.ProducerID >= 0 && !e.mayBeUnclean {
-				resent += max(0, int64(h.NextOffset())-max(int64(h.BaseOffset), boundary, e.watermark))
-			}
-			return true
-		})
+		tail = p.readTail(ctx, e.tenure, boundary)
+	}
+	if tail == nil { // the broker may have truncated its log in the meantime
+		tail = e.tail
+	}
+	for _, run := range tail {
+		end = max(end, run.next)
+		// Idempotence requires acks=all, so that producer got no acknowledgment for what an in-sync replica lacks.
+		if run.isIdempotent && !e.mayBeUnclean {
+			resent += max(0, run.next-max(run.first, boundary, e.watermark))
+		}
 	}
 	found.Last, found.Messages = end-1, end-boundary-resent
 	if found.Committed == 0 && (!e.hasFailed || kafka.IsStateTopic(e.Topic)) { // Kafka's coordinators wait for the high watermark too

@@ -41,7 +41,7 @@ type probing struct {
 	// notBefore postpones the search for active partitions.
 	notBefore time.Time
 
-	probedLocallyAt, followersAt time.Time
+	probedLocallyAt, followersAt, tailsAt time.Time
 }
 
 // round is one measurement of one broker.
@@ -60,6 +60,8 @@ func (r *round) run(ctx context.Context) (signals.Reading, error) {
 	ends, err := r.readEnds(ctx, sample)
 	if err == nil {
 		r.measureReplication(ctx, r.takeEnds(sample, ends, time.Now()))
+	} else {
+		r.keepTails(ctx, err)
 	}
 	return signals.Reading{Values: r.values}, err
 }

@@ -63,7 +63,9 @@ func (p *Prober) round(ctx context.Context) {
 	v, now := p.View(), time.Now()
 	if v.Freshness(now).Metadata() == pipeline.Current {
 		p.losses.suspect(p.index.update(v, now), now)
-	} else if l := p.index.leader(v.NodeID); l != nil { // the probes continue with the last known leaders
+	}
+	// The metadata may have stopped with the local broker, or seem current for some more seconds.
+	if l := p.index.leader(v.NodeID); l != nil {
 		p.losses.suspect(l.presumeFailed(v.Image, now), now)
 	}
 	p.searchLosses(ctx, v, now)

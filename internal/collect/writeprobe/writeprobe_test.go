@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/collect/batchheaders"
 	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/collect/logends"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -41,6 +43,8 @@ type world struct {
 	errorCode   int16
 	// responseTime applies to broker 1, in seconds. From 10 on, its requests time out.
 	responseTime atomic.Int64
+	// hasExited makes broker 1 refuse connections.
+	hasExited atomic.Bool
 	// epochEnd is where the first epoch ends on the new leader.
 	epochEnd             int64
 	requests, partitions int
@@ -92,6 +96,9 @@ func (b fakeBroker) Request(_ context.Context, req kmsg.Request) (kmsg.Response,
 		if time.Sleep(wait); wait >= requestTimeout {
 			return nil, os.ErrDeadlineExceeded
 		}
+	}
+	if b.id == 1 && b.hasExited.Load() {
+		return nil, syscall.ECONNREFUSED
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -184,8 +191,31 @@ type tail struct {
 }
 
 func (d tail) Headers(_ context.Context, _ lag.Partition, from int64, visit func(*recordbatch.Header) bool) error {
-	visit(&recordbatch.Header{BaseOffset: kafka.Offset(from), LastOffsetDelta: int32(d.end - from - 1), ProducerID: d.producerID})
+	if from < d.end {
+		visit(&recordbatch.Header{BaseOffset: kafka.Offset(from), LastOffsetDelta: int32(d.end - from - 1), ProducerID: d.producerID})
+	}
 	return nil
+}
+
+func (tail) Ends(_ context.Context, partitions []lag.Partition) (map[lag.Partition]logends.Offset, error) {
+	return map[lag.Partition]logends.Offset{partitions[0]: {Offset: 95_000}}, nil
+}
+
+func TestABrokerThatTruncatesBeforeTheElectionIsSeen(t *testing.T) {
+	run(t, 1, func(w *world) {
+		w.followerLag, w.epochEnd, w.Disk = 20*time.Second, 100_000, tail{end: 117_000, producerID: -1}
+		w.pass(time.Minute)
+		w.hasExited.Store(true)
+		w.pass(interval)
+		w.Disk = tail{end: 100_000}
+		w.Metadata(`BrokerRegistrationChangeRecord {"brokerId":1,"brokerEpoch":1,"fenced":1}`,
+			`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[2,3],"leader":2}`,
+			`RegisterBrokerRecord {"brokerId":1,"brokerEpoch":9,"fenced":true}`)
+		w.hasExited.Store(false)
+		w.pass(time.Minute)
+		require.NotNil(t, w.discarded())
+		assert.EqualValues(t, 17_000, w.discarded().Messages)
+	})
 }
 
 func TestDiscardedMessages(t *testing.T) {

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/platform/pause"
@@ -283,6 +285,11 @@ func (d *Dir) handleReadError(err error) (again bool, _ error) {
 		d.closeFollower()
 		d.snapshotDue = true
 		return true, nil
+	case errors.As(err, &diverged) && isEmpty(d.dir):
+		// A broker on a full disk can lose its log and never fetch it again. The last image is then all that shows the other brokers.
+		d.needsVerify = true
+		d.setProblem(Diverged, err, "the log is empty, so kraftside keeps its last metadata until the broker has fetched it again")
+		return false, nil
 	case errors.As(err, &diverged):
 		d.closeFollower()
 		if !d.locate() { // another cluster's log is not a replacement for ours
@@ -298,6 +305,18 @@ func (d *Dir) handleReadError(err error) (again bool, _ error) {
 	}
 	d.fail(err)
 	return false, nil
+}
+
+// isEmpty reports whether a log has neither a snapshot nor a batch.
+func isEmpty(dir string) bool {
+	l, err := logdir.List(dir)
+	if err != nil || len(l.Snapshots) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(l.Segments, func(s logdir.Segment) bool {
+		info, err := os.Stat(s.Path)
+		return err != nil || info.Size() > 0
+	})
 }
 
 // checkStall reports a problem if the on-disk log has ended below the committed offset for too long. A brief stall is

@@ -586,3 +586,18 @@ func TestDirResumesInAnotherLog(t *testing.T) {
 		require.Equal(t, "reset", other.after(10 * tick)[0])
 	})
 }
+
+func TestDirKeepsItsImageWhileTheLogIsEmpty(t *testing.T) {
+	bubble(t, func(t *testing.T, log *logdirtest.Log) {
+		log.Append(1, "a")
+		log.Append(1, "b")
+		d := startDir(t, log, Position{}, 2)
+		require.Len(t, d.after(tick), 2)
+		log.TruncateTo(0)
+		d.bound.end.Store(3)
+		require.Empty(t, d.after(100*tick))
+		require.Equal(t, Diverged, d.sink.progress().Problem.Kind)
+		log.Append(2, "c")
+		require.Equal(t, []string{"reset", "0..0 epoch 2"}, d.after(100*tick))
+	})
+}

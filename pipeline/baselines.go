@@ -152,6 +152,7 @@ func (s *state) remember(force bool) {
 			s.saveBaseline(group)
 		}
 		s.Traffic.Save(force, s.now.UnixMilli(), s.saveRow)
+		s.BrokerLog.Save(force, s.now.UnixMilli(), s.saveRow)
 		s.Readings.WithSignals(func(b *signals.Board) { b.Save(force, s.now.UnixMilli(), s.saveRow) })
 	}
 	s.incidents.Save(endsCycle, s.saveRow)
@@ -200,7 +201,7 @@ func (s *state) restoreMemory(model map[string][]byte) {
 		if group, isBaseline := strings.CutPrefix(key, baselineModel); isBaseline && !s.learner.Restore(group, row) {
 			s.Store.Model(key, nil)
 		}
-		isValid := s.Traffic.Restore(key, row)
+		isValid := s.Traffic.Restore(key, row) && s.BrokerLog.Restore(key, row)
 		s.Readings.WithSignals(func(b *signals.Board) { isValid = b.Restore(key, row) && isValid })
 		if !isValid {
 			s.Store.Model(key, nil)
@@ -230,6 +231,7 @@ func (s *state) memoryRows(yield func(string, []byte) bool) bool {
 	s.lagArchive.Save(true, func(name string, row []byte) { more = more && yield(name, row) })
 	yieldKept := func(name string, row []byte) { more = more && (row == nil || yield(name, row)) }
 	s.Traffic.Save(true, s.now.UnixMilli(), yieldKept)
+	s.BrokerLog.Save(true, s.now.UnixMilli(), yieldKept)
 	rows := make(map[string][]byte) // yield may write to the disk, which must not block the readings
 	s.Readings.WithSignals(func(b *signals.Board) {
 		b.Save(true, s.now.UnixMilli(), func(name string, row []byte) { rows[name] = row })

@@ -28,10 +28,10 @@ type Answer struct {
 	Why string `json:"why,omitempty"`
 	// Exception is as in [Finding].
 	Exception string `json:"exception,omitempty"`
-	// Log says how often and since when the application has logged Quote, or that it has logged nothing of note. It and the next three
-	// fields are present only in the output of explain with --client-log or --pods.
+	// Log says how often and since when the application has logged Quote, or that it has logged nothing of note. It, Stack and
+	// LogNotes are present only in the output of explain with a log or --pods.
 	Log string `json:"log,omitempty"`
-	// Quote holds the telling line of the application's log and its root exception, with credentials masked.
+	// Quote holds the telling line of a log and its root exception, with credentials masked. The text is untrusted.
 	Quote []string `json:"quote,omitempty"`
 	// Stack says what the consumer's thread is doing.
 	Stack string `json:"stack,omitempty"`

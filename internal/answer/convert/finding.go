@@ -42,7 +42,7 @@ func BriefDiagnosis(r diagnose.Report, keepsCandidates bool) *api.Diagnosis {
 	}
 	for i := range d.Related {
 		abridge(&d.Related[i].Finding, false)
-		d.Related[i].AffectedGroups = nil
+		d.Related[i].AffectedGroups, d.Related[i].LogLines = nil, nil
 	}
 	return d
 }
@@ -52,6 +52,7 @@ func newFinding(f *diagnose.Finding) api.Finding {
 	out.Subject, out.Partitions, out.Members, out.AffectedGroups = subject.ToAPI(f.Subject), f.Partitions, f.Members, newAffectedGroups(f)
 	out.Since, out.SinceIsBound, out.Messages, out.Background = api.TimeOf(f.Since), f.SinceIsBound, newMessageCount(f), f.Background
 	out.Differential, out.Comparison, out.PlaceEvidence = newDifferential(f.Differential), newComparison(f.Comparison), f.PlaceEvidence
+	out.LogLines = f.LogLines
 	out.ClientEvent, out.Pods, out.Notification, out.ManualURL = f.ClientEvent, PodReference(f.Pods), ignoredByRule(f), f.Kind.ManualURL()
 	return out
 }

@@ -95,6 +95,9 @@ func describeFinding(a *api.Answer, g *api.Group, f *api.Finding, date shortansw
 	a.Where, a.Why, a.Exception = humanize.Escape(s.Where), humanize.Escape(s.Why), humanize.Escape(f.Exception)
 	a.Next, a.Command, a.NotSent = humanize.Escape(s.Next), humanize.Escape(s.Command), WhyNotSent(f)
 	a.Effects = humanize.Escape(s.Effects)
+	if len(f.LogLines) > 0 && f.LogLines[0].Leads {
+		a.Quote = f.LogLines[0].UntrustedText
+	}
 }
 
 // describeCalm describes a diagnosed group that has no problem.

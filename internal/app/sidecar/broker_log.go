@@ -90,6 +90,20 @@ var _ = declare("the broker log status", withSources, func(s *Sidecar, _ context
 	return &schedule.Measurement{Every: schedule.Fixed(logStatusInterval), IsDelayed: true, Take: take}
 })
 
+// digestInterval is half of the time in which a line comes to recur.
+const digestInterval = 5 * time.Second
+
+var _ = declare("the broker log digest", withSources, func(s *Sidecar, _ context.Context) *schedule.Measurement {
+	if s.brokerLog == nil || s.node == kafka.NoNode {
+		return nil
+	}
+	take := func(context.Context) {
+		digest := s.brokerLog.Log.Templates.Unusual(time.Now().UnixMilli())
+		s.readings.Update(s.node, func(n *readings.Node) { n.Digest = digest })
+	}
+	return &schedule.Measurement{Every: schedule.Fixed(digestInterval), IsDelayed: true, Take: take}
+})
+
 // check notices when the local coordinator has rebalanced a group since the given time, and the log shows nothing of it. That
 // reveals a changed log level or appender, and messages that have changed beyond recognition.
 func (l *brokerLog) check(v *pipeline.View, since time.Time) {

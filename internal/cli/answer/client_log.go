@@ -23,6 +23,8 @@ func (e *Explanation) addClientLog(clock humanize.Clock) {
 	switch a.LogNotes = log.Notes; {
 	case log.Lead != nil:
 		a.Log, a.Quote = introducePattern(clock, log), patternLines(log.Lead)
+	case len(log.Quotes) > 0 && e.hasOnlyStrayQuotes():
+		a.Log = "No error or warning keeps recurring. -o wide shows the isolated ones."
 	case len(log.Quotes) > 0:
 		a.Log, a.Quote = describeQuote(clock, &log.Quotes[0], log), log.Quotes[0].Lines
 	case !log.HasLog:
@@ -37,6 +39,12 @@ func (e *Explanation) addClientLog(clock humanize.Clock) {
 	if len(log.Threads) > 0 {
 		a.Stack = describeThread(&log.Threads[0], log.HasSeveralSources)
 	}
+}
+
+// hasOnlyStrayQuotes reports whether the quotes are like those that any start of a healthy application leaves.
+func (e *Explanation) hasOnlyStrayQuotes() bool {
+	log := e.ClientLog
+	return !log.HasProblem && e.Diagnosis.Problem() == nil && log.Concern == applog.NoConcern && !log.Quotes[0].IsCrash
 }
 
 func describeNoErrors(log *applog.Report) string {
@@ -154,7 +162,7 @@ func describeQuote(clock humanize.Clock, q *applog.Quote, log *applog.Report) st
 	if !log.HasText {
 		text += ", which --client-log-quotes would show"
 	}
-	if !q.IsLinked && log.HasProblem {
+	if !q.IsLinked && !q.FitsProblem && log.HasProblem {
 		text += ". It may be unrelated"
 	}
 	return text + map[bool]string{true: ".", false: ":"}[len(q.Lines) == 0]
@@ -169,6 +177,8 @@ func describePattern(clock humanize.Clock, p *applog.Pattern, log *applog.Report
 		often += ", in " + p.Source
 	}
 	switch p.Kind {
+	case applog.Surged:
+		return "A line far more frequent than usual, " + often
 	case applog.NewStatus:
 		return "A new status code, " + often
 	case applog.Jumped:
@@ -193,7 +203,7 @@ func introducePattern(clock humanize.Clock, log *applog.Report) string {
 	if !log.HasText {
 		return text + ". --client-log-quotes would show it."
 	}
-	if isAboutRestarts := log.Lead.Kind == applog.Start || log.Lead.Kind == applog.BeforeStart; log.HasProblem && !isAboutRestarts {
+	if log.HasProblem && !log.Lead.FitsProblem {
 		text += ". It may be unrelated"
 	}
 	return text + ":"

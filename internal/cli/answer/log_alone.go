@@ -30,10 +30,10 @@ func NewLogOnly(id string, logs *applog.Result, server string, clock humanize.Cl
 		id = secrets.Mask(named[0])
 	}
 	log := logs.ReportAlone(reading.Event, clock, withText)
-	// Only the brokers show whether a id is healthy, and whether an error holds it up.
+	// Only the brokers show whether a group is healthy, and whether an error holds it up.
 	a := &api.Answer{
 		State: "unknown", Next: reading.Next, LogNotes: log.Notes,
-		NotChecked: "the lag, the other members, whether the id is stalled, and whether a fault began in the cluster",
+		NotChecked: "the lag, the other members, whether the group is stalled, and whether a fault began in the cluster",
 	}
 	var lead clientfacts.Event
 	if reading.Event > 0 {
@@ -63,13 +63,16 @@ func NewLogOnly(id string, logs *applog.Result, server string, clock humanize.Cl
 	if len(log.Threads) > 0 {
 		a.Stack = describeThread(&log.Threads[0], log.HasSeveralSources)
 	}
-	missing := api.Missing{
-		Broker: kafka.NoNode, NotListening: true,
-		Error: "kraftside is not running at " + server + ", so the brokers were not queried; add --server, --target or --bootstrap-server",
-	}
 	return &Explanation{
 		Group: id, Answer: a, Rebalances: []api.Rebalance{}, Episodes: []api.Episode{}, Gaps: []api.Gap{},
-		Missing: []api.Missing{missing}, ClientLog: log, LogOnly: true,
+		Missing: []api.Missing{notRunningAt(server)}, ClientLog: log, LogOnly: true,
+	}
+}
+
+func notRunningAt(server string) api.Missing {
+	return api.Missing{
+		Broker: kafka.NoNode, NotListening: true,
+		Error: "kraftside is not running at " + server + ", so the brokers were not queried; add --server, --target or --bootstrap-server",
 	}
 }
 

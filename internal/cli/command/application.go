@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"runtime/debug"
-	"slices"
 
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/cli"
@@ -48,7 +47,7 @@ func (f *applicationFlags) addApplication(ctx context.Context, out *display.Outp
 	var podLogs []workload.Log
 	if w, e.Workload = f.pods.find(ctx, a, ofPods); w != nil {
 		podLogs = w.Logs(ctx)
-		e.Workload = w.Report()
+		e.Workload, a.unreadLogs = w.Report(), append(a.unreadLogs, w.UnreadLogs...)
 	}
 	var logs *applog.Result
 	if len(f.clientLog.paths)+len(podLogs) > 0 {
@@ -76,15 +75,15 @@ func (f *applicationFlags) readLogs(out *display.Output, a *openSource, subject 
 	const gcPercent = 25
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	logs := applog.New(subject)
-	for _, path := range slices.Compact(f.clientLog.paths) {
-		if err := f.clientLog.read(out, a, logs, path); err != nil {
-			return nil, cli.Errorf(cli.BadUsage, "explain: --client-log: %w", err)
-		}
+	if err := a.readLogFiles(out, f.clientLog.stdin, f.clientLog.paths, logs.Read); err != nil {
+		return nil, cli.Errorf(cli.BadUsage, "explain: --client-log: %w", err)
 	}
 	for _, log := range podLogs {
 		logs.ReadOfPod(log.Name, bytes.NewReader(log.Text), log.IsConsumer, log.Members)
 	}
-	return logs.Finish(f.clientLog.zone), nil
+	result := logs.Finish(f.clientLog.zone)
+	a.unreadLogs = append(a.unreadLogs, result.Unread()...)
+	return result, nil
 }
 
 // diagnoseAgain queries the group with the facts of its logs and its workload, either of which may be nil.

@@ -4,7 +4,6 @@ package command
 
 import (
 	"context"
-	"io"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -17,7 +16,6 @@ import (
 	"github.com/kraftside/kraftside/internal/cli/workload"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/display"
-	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 // kubernetesCommands returns stub commands that refer the user to the full binary. The sidecar build omits the
@@ -50,14 +48,17 @@ func connectToPods(target.Pods) (*workload.Cluster, error) { return nil, noKuber
 
 const hasKubernetes = false
 
-func (*podsFlags) addBrokerPod(context.Context, *answer.SubjectExplanation, humanize.Clock) error {
-	return noKubernetes("--pods")
-}
-
 func (*podsFlags) withBrokerPod(_ context.Context, err error, _ subject.ID) error { return err }
 
-func (*brokerLogFlags) addStatus(io.Reader, *answer.SubjectExplanation) error {
-	return cli.Errorf(cli.Failed, "--broker-log: this binary is the sidecar build, which reads it only for groups; run the binary from `make build`")
+func (f *explainFlags) addLogs(context.Context, *cobra.Command, *display.Output, *openSource, *answer.SubjectExplanation) error {
+	if f.pods.isOn {
+		return noKubernetes("--pods")
+	}
+	return cli.Errorf(cli.Failed, "explain: this binary is the sidecar build, which reads logs only for groups; run the binary from `make build`")
+}
+
+func (f *explainFlags) explainProducerLog(c *cobra.Command, out *display.Output, a *openSource, _ subject.ID) error {
+	return f.addLogs(c.Context(), c, out, a, nil)
 }
 
 // recordedKubernetes responds to every request as an API server reports an error.

@@ -24,9 +24,9 @@ func TestBrokerLogOfABroker(t *testing.T) {
 	o := runLine("explain --broker 1 --metadata-dir testdata/health/all-crashed/__cluster_metadata-0 -o json --broker-log " + path)
 	var e answer.SubjectExplanation
 	require.NoError(t, json.Unmarshal([]byte(o.stdout), &e), o.stderr)
-	require.Equal(t, []string{"BindException: Address already in use"}, e.Answer.Quote)
+	require.Equal(t, []string{"Exiting Kafka due to fatal exception", "BindException: Address already in use"}, e.Answer.Quote)
 
-	require.Equal(t, cli.BadUsage, runLine("explain --cluster --broker-log "+path).code)
+	require.Equal(t, cli.BadUsage, runLine("explain --topic orders --broker-log "+path).code)
 }
 
 // A sidecar may be unreachable for the same reason as its broker.

@@ -1,9 +1,7 @@
 package command
 
 import (
-	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,41 +11,49 @@ import (
 	"github.com/kraftside/kraftside/internal/cli/ask"
 	"github.com/kraftside/kraftside/internal/logs/serverlog"
 	"github.com/kraftside/kraftside/internal/logs/textlog"
+	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/web/api"
 )
 
 // brokerLogFlags holds the flags that add brokers' application logs to an explanation.
 type brokerLogFlags struct {
-	paths []string
-	zone  string
+	paths    []string
+	zoneName string
+	zone     *time.Location
 }
 
 func (b *brokerLogFlags) addFlags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&b.paths, "broker-log", nil,
-		"also use the broker's application log in `FILE`, which may be gzipped, or - for standard input; can be repeated")
-	c.Flags().StringVar(&b.zone, "broker-log-zone", "",
+		"also use the log of a broker or a controller in `FILE`, which may be an archive or a directory, or - for standard input; can be repeated")
+	c.Flags().StringVar(&b.zoneName, "broker-log-zone", "",
 		"time `ZONE` of --broker-log, such as UTC, Europe/Berlin or +02:00 (default: derived from the recorded rebalances)")
 }
 
-// apply reads the logs, and makes the source use their lines about a group.
-func (b *brokerLogFlags) apply(c *cobra.Command, a *openSource, group string) (err error) {
-	var zone *time.Location
-	if b.zone != "" {
-		if zone, err = textlog.ParseZone(b.zone); err != nil {
+func (b *brokerLogFlags) check() (err error) {
+	if b.zoneName != "" {
+		if b.zone, err = textlog.ParseZone(b.zoneName); err != nil {
 			return cli.Errorf(cli.BadUsage, "explain: --broker-log-zone: %w", err)
 		}
 	}
+	return nil
+}
+
+// apply reads the logs, and makes the source use their lines about a group.
+func (b *brokerLogFlags) apply(c *cobra.Command, out *display.Output, a *openSource, group string) error {
 	var logs []*serverlog.File
-	for _, path := range b.paths {
-		one, note, err := readBrokerLog(c.InOrStdin(), path, group)
-		if err != nil {
-			return cli.Errorf(cli.BadUsage, "explain: --broker-log: %w", err)
-		}
-		if logs = append(logs, one); note != "" {
-			a.notes = append(a.notes, note)
-		}
+	err := a.readLogFiles(out, c.InOrStdin(), b.paths, func(name string, text io.Reader, _ time.Time) error {
+		one, err := serverlog.Read(name, text, group)
+		logs = append(logs, one)
+		return err
+	})
+	if err != nil {
+		return cli.Errorf(cli.BadUsage, "explain: --broker-log: %w", err)
 	}
-	events, notes, err := serverlog.Merge(logs, zone, func(group string) []api.Rebalance {
+	if len(logs) == 0 {
+		return nil
+	}
+	a.notes, a.unreadLogs = append(a.notes, serverlog.Notes(logs)...), append(a.unreadLogs, serverlog.Unread(logs)...)
+	events, notes, err := serverlog.Merge(logs, b.zone, func(group string) []api.Rebalance {
 		got, err := a.querier.Rebalances(c.Context(), group, ask.Rebalances{Epoch: -1, Last: alignedRebalances})
 		if err != nil {
 			return nil // the group may have been deleted, and explain itself reports other errors
@@ -63,22 +69,3 @@ func (b *brokerLogFlags) apply(c *cobra.Command, a *openSource, group string) (e
 
 // alignedRebalances is how many of a group's rebalances are compared with a log to find its time zone.
 const alignedRebalances = 200
-
-func readBrokerLog(stdin io.Reader, path, group string) (log *serverlog.File, note string, err error) {
-	name, r := "standard input", stdin
-	if path != "-" {
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			return nil, "", fmt.Errorf("%s is a directory: pass its server.log and kafka-authorizer.log files", path)
-		}
-		file, err := os.Open(path)
-		if err != nil {
-			return nil, "", err
-		}
-		defer file.Close()
-		name, r = path, file
-	}
-	if log, err = serverlog.Read(name, r, group); err != nil {
-		return log, fmt.Sprintf("only a part of %s could be read: %v", name, err), nil
-	}
-	return log, log.Note(), nil
-}

@@ -137,12 +137,15 @@ func TestBrokerLogAsPeopleSaveIt(t *testing.T) {
 	prefixed := func(prefix string) string { return save(regexp.MustCompile(`(?m)^`).ReplaceAll(log, []byte(prefix))) }
 	flags += " --broker-log "
 	for name, paths := range map[string]string{
-		"gzip": save(zipped.Bytes()), "truncated gzip": save(zipped.Bytes()[:zipped.Len()-20]), "PowerShell": save(wide),
+		"gzip": save(zipped.Bytes()), "PowerShell": save(wide),
 		"kubectl": prefixed("[pod/kafka-0/kafka] "), "journald": prefixed("Dec 31 10:00:00 kafka-1 kafka-server-start.sh[812]: "),
 		"overlapping files": save(log) + " " + save(log) + " " + save(nil), "explicit zone": save(log) + " --broker-log-zone +05:30",
 	} {
 		assert.Contains(t, certainCauses(t, "closed", flags+paths), "left normally", name)
 	}
+	truncated := runLine("explain closed -o json " + flags + save(zipped.Bytes()[:zipped.Len()-20]))
+	assert.Equal(t, cli.Incomplete, truncated.code)
+	assert.Contains(t, truncated.stdout, "has left group through explicit")
 	wrongZone := flags + save(log) + " --broker-log-zone UTC"
 	assert.Contains(t, certainCauses(t, "closed", wrongZone), "left normally")
 	assert.Contains(t, runLine("explain closed "+wrongZone).stderr, "only in the time zone UTC+05:30")
@@ -152,7 +155,7 @@ func TestBrokerLogAsPeopleSaveIt(t *testing.T) {
 	departure := save(regexp.MustCompile(`.*Member .* in group silent has failed.*`).Find(log))
 	assert.Contains(t, runLine("explain silent "+flags+departure+" --broker-log-zone UTC").stderr, "could not be checked")
 	for args, want := range map[string]string{
-		denial: "add --broker-log-zone", dir: "is a directory", dir + "/absent": "no such file",
+		denial: "add --broker-log-zone", t.TempDir(): "has no files", dir + "/absent": "no such file",
 		denial + " --broker-log-zone Mars": "not a known time zone",
 	} {
 		o := runLine("explain denied " + flags + args)

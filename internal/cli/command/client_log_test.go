@@ -35,11 +35,12 @@ func TestClientLogFlags(t *testing.T) {
 	path := writeClientLog(t)
 	assert.Contains(t, runLine("explain closed "+source+" --client-log "+path).stdout, `Thread "closed" is in Ledger.store (Ledger.java:40)`)
 	assert.Contains(t, runLine("explain closed -o wide "+source+" --client-log "+path+" "+path).stdout, "Ledger.store")
+	assert.Contains(t, runLine("explain closed "+source+" --client-log "+filepath.Dir(path)).stdout, "Ledger.store")
 	assert.NotContains(t, runLine("explain closed --client-log-quotes=false "+source+" --client-log "+path).stdout, "Ledger")
 	assert.NotContains(t, runLine("explain closed "+source+" --client-log "+path).stderr, "the diagnosis does not use")
 	for flags, want := range map[string]string{
 		"closed --client-log missing.log":                          "no such file",
-		"closed --client-log " + filepath.Dir(path):                "is a directory",
+		"closed --client-log " + t.TempDir():                       "has no files",
 		"closed --client-log-zone UTC":                             "requires --client-log",
 		"closed --client-log - --client-log-zone Mars":             "not a known time zone",
 		"closed --client-log - --broker-log -":                     "only one of",

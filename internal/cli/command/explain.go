@@ -49,14 +49,16 @@ coordinator notice the change, that event is shown as the trigger. The output al
 members delayed it, and how long each partition was paused.
 
 Kafka's records do not say what started a classic rebalance, whether a member left or timed out, or which clients were
-refused. The broker's application log does. Pass it with --broker-log, unless the sidecars already read it.
+refused. The broker's application log does. Pass it with --broker-log, unless the sidecars already read it. With
+--broker or --cluster, it takes the logs of any nodes, and quotes the line that differs most from normal.
 
 From the brokers, a poison pill, a hung handler and a rejected commit look alike. Pass the application's log or a thread dump
 with --client-log to tell them apart. They are read on this machine, and none of their text is sent to an instance.
 Without a source or a local instance, it reports only what the log shows, and exits with 6. The log may supply GROUP.
+With --topic, --client-log and --pods take the producers' logs.
 
 On Kubernetes, --pods finds the group's workload, and adds its crashes, probes, rollouts and logs. It only reads.
-With --broker, it adds the restarts, OOM kills and last exception of that broker's pod.
+With --broker, it adds the restarts, OOM kills and log of that node's pod.
 
 With --at, it describes that time, and lists the incidents and rebalances within 15 minutes of it. With --until, it describes
 the period that ends then. An incident is always listed as a whole, so its figures may be from another time. For a broker or a
@@ -117,25 +119,24 @@ or as unsettled until the metadata log has been read far enough.
 func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, args []string) (err error) {
 	var other subject.ID
 	if f.subject.isGiven(c) {
-		groupFlags := []string{"all", "last", "epoch", "since", "until", "workload", "client-log"}
-		if !c.Flags().Changed("broker") {
-			groupFlags = append(groupFlags, "pods", "broker-log")
+		if args, err = f.takeSubjectLogs(c, args); err != nil {
+			return err
 		}
-		if other, err = f.subject.selected(c, args, groupFlags...); err != nil {
+		if other, err = f.subject.selected(c, args, "all", "last", "epoch", "since", "until"); err != nil {
 			return err
 		}
 	}
 	if len(f.clientLog.paths) > 0 && len(args) > 1 {
 		f.clientLog.paths = append(f.clientLog.paths, args[1:]...)
 	}
-	if err := cmp.Or(f.pods.check(c), f.check(c, out, s.isFiles()), f.clientLog.check(c)); err != nil {
+	if err := cmp.Or(f.pods.check(c), f.check(c, out, s.isFiles()), f.clientLog.check(c), f.brokerLog.check()); err != nil {
 		return err
 	}
 	if !f.all && !f.watch && other.IsGroup() && len(args) > 0 {
 		s.onlyGroup = args[0]
 	}
 	isAnswered := false
-	if f.pods.isOn && !other.IsGroup() {
+	if f.pods.isOn && other.Kind == subject.Broker {
 		defer func() {
 			if !isAnswered && err != nil {
 				err = f.pods.withBrokerPod(c.Context(), err, other)
@@ -146,10 +147,12 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	if err != nil {
 		return err
 	}
-	if f.hasOnlyLog(c, s, a) {
+	switch hasOnlyLog := f.hasOnlyLog(c, s, a); {
+	case hasOnlyLog && other.IsGroup():
 		return f.explainLog(out, a, args)
-	}
-	if len(f.clientLog.paths) > 0 && len(args) == 0 {
+	case hasOnlyLog:
+		return f.explainProducerLog(c, out, a, other)
+	case len(f.clientLog.paths) > 0 && len(args) == 0 && other.IsGroup():
 		group, err := f.groupInLog(out, a)
 		if err != nil {
 			return err
@@ -158,7 +161,7 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	}
 	if len(f.brokerLog.paths) > 0 && other.IsGroup() {
 		f.brokerLog.paths = append(f.brokerLog.paths, args[1:]...)
-		if err := f.brokerLog.apply(c, a, a.groupID(c.Context(), args[0])); err != nil {
+		if err := f.brokerLog.apply(c, out, a, a.groupID(c.Context(), args[0])); err != nil {
 			return err
 		}
 	}
@@ -190,19 +193,40 @@ func (f *explainFlags) run(c *cobra.Command, out *display.Output, s *source, arg
 	return a.print(out, e, e.Text)
 }
 
-// explainOther returns the answer about a subject that is not a group, with a broker's pod and log if they are requested.
+// takeSubjectLogs checks which logs go with a broker, a topic or the cluster. It returns the arguments that are no further files, into which
+// the shell expands a pattern.
+func (f *explainFlags) takeSubjectLogs(c *cobra.Command, args []string) ([]string, error) {
+	switch given := c.Flags().Changed; {
+	case given("topic") && given("broker-log"):
+		return nil, cli.Errorf(cli.BadUsage, "explain: --broker-log applies only to groups, brokers and the cluster")
+	case !given("topic") && (given("client-log") || given("workload")):
+		return nil, cli.Errorf(cli.BadUsage, "explain: --client-log and --workload apply only to groups and topics")
+	case f.subject.cluster && given("pods"):
+		return nil, cli.Errorf(cli.BadUsage, "explain: --pods applies only to groups, topics and brokers; for a controller, use --broker with its ID")
+	case given("client-log"):
+		f.clientLog.paths = append(f.clientLog.paths, args...)
+	case given("broker-log"):
+		f.brokerLog.paths = append(f.brokerLog.paths, args...)
+	default:
+		return args, nil
+	}
+	return nil, nil
+}
+
+// explainOther returns the answer about a subject that is not a group, with its pods and logs if they are requested.
 func (f *explainFlags) explainOther(ctx context.Context, c *cobra.Command, out *display.Output, a *openSource, id subject.ID) (answer.Answer, error) {
 	if f.isPast() {
 		return f.explainPastSubject(ctx, out, a, id)
 	}
 	e, err := explainSubject(ctx, out, a, id)
-	if err == nil && f.pods.isOn {
-		err = f.pods.addBrokerPod(ctx, e, a.clock(out))
-	}
-	if err == nil && len(f.brokerLog.paths) > 0 {
-		err = f.brokerLog.addStatus(c.InOrStdin(), e)
+	if err == nil && f.readsLogs() {
+		err = f.addLogs(ctx, c, out, a, e)
 	}
 	return e, err
+}
+
+func (f *explainFlags) readsLogs() bool {
+	return f.pods.isOn || len(f.brokerLog.paths)+len(f.clientLog.paths) > 0
 }
 
 // check validates the flag values and their combinations.
@@ -220,10 +244,9 @@ func (f *explainFlags) check(c *cobra.Command, out *display.Output, files bool) 
 		return cli.Errorf(cli.BadUsage, "explain: --at applies to a single subject; with --all, use --since and --until")
 	case f.all && given("broker-log"):
 		return cli.Errorf(cli.BadUsage, "explain: --broker-log applies to a single group, and cannot be combined with --all")
-	case given("broker") && given("at") && (given("broker-log") || f.pods.isOn):
-		return cli.Errorf(cli.BadUsage, "explain: a broker's --broker-log and --pods describe the present, so they cannot be combined with --at")
-	case given("broker") && given("broker-log") && f.watch:
-		return cli.Errorf(cli.BadUsage, "explain: a broker's --broker-log is read once, so it cannot be combined with -w")
+	case f.subject.isGiven(c) && f.readsLogs() && (given("at") || f.watch):
+		return cli.Errorf(cli.BadUsage, "explain: the logs and pods of a broker, a topic or the cluster are read once and for the present, "+
+			"so they cannot be combined with --at or -w")
 	case given("client-log") && (f.all || f.watch):
 		return cli.Errorf(cli.BadUsage, "explain: --client-log is read once and for one group, so it cannot be combined with --all or -w")
 	case f.pods.isOn && (f.all || f.watch):
@@ -289,6 +312,7 @@ func (f *explainFlags) explain(
 	}
 	e.Unanswered = e.Now == nil && e.Partial()
 	e.SetAnswer(a.clock(out))
+	e.AddUnreadLogs(e.Answer, a.unreadLogs)
 	showsEvidence := !e.Detailed && !f.watch && (out.Wide() || !out.IsText())
 	if lead := e.Diagnosis.Problem(); lead != nil && showsEvidence {
 		if e.Onset, err = queryOnset(ctx, a, e.Now, lead, a.now(out)); err != nil { // the answer is still of use

@@ -54,6 +54,7 @@ func (f *explainFlags) explainLog(out *display.Output, a *openSource, args []str
 		return err
 	}
 	e := answer.NewLogOnly(group, logs, defaultServer, a.clock(out), f.clientLog.quotes)
+	e.AddUnreadLogs(e.Answer, a.unreadLogs)
 	return a.print(out, e, e.Text)
 }
 
@@ -74,13 +75,19 @@ func (f *explainFlags) groupInLog(out *display.Output, a *openSource) (string, e
 	}
 	// The second pass repeats any notes.
 	firstPass := *a
-	firstPass.notes = nil
+	firstPass.notes, firstPass.unreadLogs = nil, nil
 	logs, err := f.readLogs(out, &firstPass, applog.NewSubjectAlone("", a.now(out)), nil)
 	if err != nil {
 		return "", err
 	}
 	groups := answer.GroupsInLog(logs)
-	if len(groups) != 1 {
+	if len(groups) == 0 && firstPass.unreadLogs != nil {
+		return "", cli.Errorf(cli.BadUsage, "explain: %s", firstPass.unreadLogs[0])
+	}
+	if len(groups) == 0 {
+		return "", cli.Errorf(cli.BadUsage, "explain: specify a group, or --topic for a producer's log, because the log names no group")
+	}
+	if len(groups) > 1 {
 		return "", cli.Errorf(cli.BadUsage, "explain: specify a group, because the log names %s", humanize.Count(len(groups), "group"))
 	}
 	return groups[0], nil

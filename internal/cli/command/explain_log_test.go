@@ -100,7 +100,7 @@ func TestGroupIsTakenFromTheLog(t *testing.T) {
 	assert.Equal(t, []any{"payments", false, true}, []any{got.Group, got.LogOnly, got.Diagnosis != nil})
 	const twoGroups = "INFO [Consumer clientId=c, groupId=a] x\nINFO [Consumer clientId=c, groupId=b] x"
 	for flags, want := range map[string]string{
-		repeatedLogFlag(t, "ERROR x"): "names 0 groups", repeatedLogFlag(t, twoGroups): "names 2 groups", " --client-log -": "only once",
+		repeatedLogFlag(t, "ERROR x"): "names no group", repeatedLogFlag(t, twoGroups): "names 2 groups", " --client-log -": "only once",
 	} {
 		refused := runLine("explain" + flags)
 		assert.Equal(t, cli.BadUsage, refused.code)

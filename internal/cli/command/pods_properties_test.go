@@ -21,6 +21,7 @@ import (
 	"github.com/kraftside/kraftside/internal/app/demo"
 	"github.com/kraftside/kraftside/internal/app/demo/recordedpods"
 	"github.com/kraftside/kraftside/internal/app/demo/recording"
+	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/cli/answer"
 	"github.com/kraftside/kraftside/internal/cli/workload"
 	"github.com/kraftside/kraftside/test/harness/podfaults"
@@ -92,7 +93,13 @@ func checkPodProperties(t *testing.T, r *demo.Recording, cases []podfaults.Case,
 
 func (s *recordedShop) explain(t *testing.T, c *podfaults.Case, flags string) *answer.Explanation {
 	words := slices.Concat([]string{"explain", c.Group, "--pods", flags, s.server, "--kubeconfig", s.kubeconfig}, c.Flags)
-	e := runJSON[answer.Explanation](t, strings.Join(words, " "))
+	o := runLine(strings.Join(words, " ") + " -o json")
+	var e answer.Explanation
+	require.NoError(t, json.Unmarshal([]byte(o.stdout), &e), o.stderr)
+	if o.code != cli.OK {
+		require.Equal(t, cli.Incomplete, o.code, o.stderr)
+		require.Contains(t, e.Missing[0].Error, "the log of pod")
+	}
 	if e.Answer != nil { // each server has its own kubeconfig
 		e.Answer.Command = strings.Replace(e.Answer.Command, " --kubeconfig "+s.kubeconfig, "", 1)
 	}

@@ -83,9 +83,11 @@ func (s *source) isFiles() bool { return s.dirs.Metadata != "" || len(s.dirs.Off
 // openSource is an open data source.
 type openSource struct {
 	querier
-	files     *files.Files // nil unless reading files
-	notes     []string
-	isOneShot bool // the command has read the cluster itself
+	files *files.Files // nil unless reading files
+	notes []string
+	// unreadLogs has an escaped clause for each log that the user has passed, and that could not be read in full.
+	unreadLogs []string
+	isOneShot  bool // the command has read the cluster itself
 	// end returns the time at which the data ends: the newest record of log files, or the playback position of the demo.
 	// It returns the zero time for a live cluster.
 	end func() time.Time

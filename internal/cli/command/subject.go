@@ -60,9 +60,6 @@ func (f *subjectFlags) selected(c *cobra.Command, args []string, groupFlags ...s
 		return id, cli.Errorf(cli.BadUsage, "%s: specify only one group, broker or topic, or --cluster", c.Name())
 	}
 	for _, name := range groupFlags {
-		if isAlsoForBrokers := name == "pods" || name == "broker-log"; isAlsoForBrokers && given(name) {
-			return id, cli.Errorf(cli.BadUsage, "%s: --%s applies only to groups and brokers", c.Name(), name)
-		}
 		if given(name) {
 			return id, cli.Errorf(cli.BadUsage, "%s: --%s applies only to groups", c.Name(), name)
 		}

@@ -43,6 +43,9 @@ type BrokerPod struct {
 	State string `json:"state,omitempty"`
 	// LastRun is absent if Kubernetes knows of no run that has ended.
 	LastRun *BrokerRun `json:"lastRun,omitempty"`
+	// Logs holds the ends of the logs of that run and of the current one. UnreadLogs is as in Workload.
+	Logs       []Log    `json:"-"`
+	UnreadLogs []string `json:"-"`
 
 	isRunning bool
 	isStrimzi bool
@@ -76,26 +79,29 @@ func FindBroker(ctx context.Context, c *Cluster, b Broker) *BrokerPod {
 		restarts += " since its creation at " + b.Clock.Second(created)
 	}
 	out.State = fmt.Sprintf("Pod %s is %s, with %s.", humanize.Name(out.Namespace+"/"+out.Name), p.describeBrokerState(&s), restarts)
-	ends := s.terminations()
-	if len(ends) == 0 {
-		return out
+	if ends := s.terminations(); len(ends) > 0 {
+		out.describeLastRun(p, s.Name, ends[0], b.Clock)
+		out.LastRun.Exception = lastException(out.readLog(ctx, c, p, s.Name, s.State.Terminated == nil), ends[0])
 	}
-	end, cause := ends[0], crashed
-	if end.Reason == "OOMKilled" {
-		cause = oomKilled
-	}
-	run := &BrokerRun{EndedAt: api.Time(end.FinishedAt), ExitCode: end.ExitCode, IsOOMKilled: cause == oomKilled}
-	run.predicate = describeEnd(p, s.Name, cause, "", end)
-	out.LastRun = run
-	out.State += " Its last run " + run.predicate + " at " + b.Clock.Second(int64(end.FinishedAt)) + "."
-	if run.Exception, err = c.lastException(ctx, p, &s); err != nil {
-		out.State += " Its log could not be read: " + quoteSentence(err.Error())
+	if out.isRunning {
+		out.readLog(ctx, c, p, s.Name, false)
 	}
 	return out
 }
 
+func (b *BrokerPod) describeLastRun(p *pod, container string, end *termination, clock humanize.Clock) {
+	cause := crashed
+	if end.Reason == "OOMKilled" {
+		cause = oomKilled
+	}
+	run := &BrokerRun{EndedAt: api.Time(end.FinishedAt), ExitCode: end.ExitCode, IsOOMKilled: cause == oomKilled}
+	run.predicate = describeEnd(p, container, cause, "", end)
+	b.LastRun = run
+	b.State += " Its last run " + run.predicate + " at " + clock.Second(int64(end.FinishedAt)) + "."
+}
+
 // brokerSelectors select the Kafka pods of Strimzi and of most charts.
-var brokerSelectors = []string{"strimzi.io/broker-role=true", "app.kubernetes.io/name=kafka"}
+var brokerSelectors = []string{"strimzi.io/broker-role=true", "strimzi.io/controller-role=true", "app.kubernetes.io/name=kafka"}
 
 // findBrokerPod prefers the pod that the broker advertises, because labels may also select another Kafka cluster.
 func (c *Cluster) findBrokerPod(ctx context.Context, b *Broker) (_ *pod, link string, _ error) {
@@ -160,7 +166,8 @@ func (c *Cluster) podsIn(ctx context.Context, namespaces []string, labels, field
 func (p *pod) isBroker(b *Broker) bool {
 	if cluster, isStrimzi := p.Metadata.Labels["strimzi.io/cluster"]; isStrimzi {
 		isOwn := b.Cluster == "" || cluster == b.Cluster
-		return isOwn && p.Metadata.Labels["strimzi.io/broker-role"] == "true" && strings.HasSuffix(p.name(), "-"+b.ID)
+		isNode := p.Metadata.Labels["strimzi.io/broker-role"] == "true" || p.Metadata.Labels["strimzi.io/controller-role"] == "true"
+		return isOwn && isNode && strings.HasSuffix(p.name(), "-"+b.ID)
 	}
 	for _, c := range p.Spec.Containers {
 		for _, variable := range c.Env {
@@ -205,21 +212,32 @@ func (p *pod) describeBrokerState(s *containerStatus) string {
 // brokerTailLines covers the stack traces and the shutdown messages that follow the first error.
 const brokerTailLines = 5000
 
-// lastException returns the error with which a container's last ended run failed, or "".
-func (c *Cluster) lastException(ctx context.Context, p *pod, s *containerStatus) (string, error) {
+// readLog adds the end of the log of one run, and returns its text.
+func (b *BrokerPod) readLog(ctx context.Context, c *Cluster, p *pod, container string, isPrevious bool) (text []byte) {
 	body, err := c.open(ctx, pathOf(podKind, p.Metadata.Namespace)+"/"+humanize.PathSegment(p.name())+"/log", url.Values{
-		"container": {s.Name}, "previous": {fmt.Sprint(s.State.Terminated == nil)}, "timestamps": {"true"}, "tailLines": {fmt.Sprint(brokerTailLines)},
+		"container": {container}, "previous": {fmt.Sprint(isPrevious)}, "timestamps": {"true"}, "tailLines": {fmt.Sprint(brokerTailLines)},
 	})
-	if err != nil {
-		return "", err
+	if err == nil {
+		defer body.Close()
+		text, err = io.ReadAll(io.LimitReader(body, 16<<20))
+		b.Logs = append(b.Logs, Log{Name: p.name(), Text: text})
 	}
-	defer body.Close()
-	log, err := serverlog.ReadStatus(io.LimitReader(body, 16<<20))
+	if err != nil && b.UnreadLogs == nil {
+		b.State += " Its log could not be read: " + quoteSentence(err.Error())
+		b.UnreadLogs = []string{"the log of pod " + humanize.Name(p.name()) + " could not be read"}
+	}
+	return text
+}
+
+// lastException returns the known error with which a run failed, or "".
+func lastException(log []byte, end *termination) string {
+	runs := serverlog.NewRuns()
+	_, _ = runs.Write(log) // it never fails
 	// The broker may have outlived an error.
-	if f := log.Failure; f.IsFatal || int64(s.terminations()[0].FinishedAt)-f.At <= errorToExit {
-		return humanize.Escape(f.Exception), err
+	if f := runs.Finish().Failure; f.IsFatal || int64(end.FinishedAt)-f.At <= errorToExit {
+		return humanize.Escape(f.Exception)
 	}
-	return "", err
+	return ""
 }
 
 // errorToExit is the longest time between the end of a run and an error that may have caused it, or the start of the resulting outage.

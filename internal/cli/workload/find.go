@@ -25,11 +25,12 @@ const (
 	byMemberID   link = "memberId"
 	byAddress    link = "address"
 	byTemplate   link = "podTemplate"
+	byTopic      link = "topicInPodTemplate"
 )
 
 var linkPhrases = map[link]string{
 	byFlag: "--workload", byRule: "a group rule", byAnnotation: "its annotation", byMemberID: "the pod name in a member's ID",
-	byAddress: "a member's address", byTemplate: "the group ID in its pod template",
+	byAddress: "a member's address", byTemplate: "the group ID in its pod template", byTopic: "the topic in its pod template",
 }
 
 const (
@@ -72,22 +73,26 @@ func (f *finder) find(ctx context.Context, choice Choice) (*object, link, error)
 		f.scope = []string{choice.namespace}
 	}
 	var found []*object
-	if choice == (Choice{}) {
-		found, via = f.discover(ctx)
-	} else {
+	noun := "group"
+	switch {
+	case choice != (Choice{}):
 		found = f.chosen(ctx, choice)
+	case f.IsTopic:
+		found, via, noun = f.discoverProducers(ctx), byTopic, "topic"
+	default:
+		found, via = f.discover(ctx)
 	}
 	switch {
 	case len(found) == 1:
 		return found[0], via, nil
 	case len(found) > 1:
-		return nil, "", fmt.Errorf("%s fit the group; choose one, as with --workload %s", describeAll(found), flagFor(found[0]))
+		return nil, "", fmt.Errorf("%s fit the %s; choose one, as with --workload %s", describeAll(found), noun, flagFor(found[0]))
 	case !f.hasRead && hasStatus(f.firstError(), http.StatusForbidden):
 		return nil, "", fmt.Errorf("you may not view the workloads%s; choose a namespace with -n", f.where())
 	case !f.hasRead:
 		return nil, "", fmt.Errorf("cannot query Kubernetes%s: %w", f.inContext(), f.firstError())
 	}
-	problem := "no workload" + f.where() + " is linked to the group"
+	problem := "no workload" + f.where() + " is linked to the " + noun
 	if choice != (Choice{}) {
 		problem = linkPhrases[via] + " selects no workload" + f.where()
 	}

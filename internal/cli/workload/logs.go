@@ -66,9 +66,13 @@ func (w *Workload) logsFrom() int64 {
 
 // Logs returns the current and previous logs of the affected pods, or of the members' pods if the group has no problem.
 func (w *Workload) Logs(ctx context.Context) []Log {
+	pods, areFailing := w.affectedPods()
+	return w.logsOf(ctx, pods, areFailing)
+}
+
+func (w *Workload) logsOf(ctx context.Context, pods []*pod, areFailing bool) []Log {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	pods, areFailing := w.affectedPods()
 	if len(pods) > maxLogPods && !areFailing { // pods that fail alike log alike
 		w.note(fmt.Sprintf("The logs of only %d of %d pods were read.", maxLogPods, len(pods)))
 	}
@@ -92,6 +96,9 @@ func (w *Workload) Logs(ctx context.Context) []Log {
 	for _, read := range reads {
 		if gap := read.describeGap(); gap != "" && !slices.Contains(gaps, gap) {
 			gaps = append(gaps, gap)
+		}
+		if read.err != nil {
+			w.UnreadLogs = append(w.UnreadLogs, "the log of pod "+humanize.Name(read.name)+" could not be read")
 		}
 		if len(read.text) > 0 {
 			logs = append(logs, w.logOf(read))

@@ -17,6 +17,8 @@ import (
 // Subject is Kafka's side: a group, its members over time, and its problem.
 type Subject struct {
 	ID string
+	// IsTopic is set if ID names a topic, whose producers are wanted. It has neither Group nor Rebalances.
+	IsTopic bool
 	// Group is nil if its state is not known. Rebalances is ordered newest first.
 	Group      *api.Group
 	Rebalances []api.Rebalance

@@ -41,6 +41,8 @@ type Workload struct {
 	facts          *podfacts.Facts
 	// gaps says what could not be read.
 	gaps []string
+	// UnreadLogs has an escaped clause for each log whose reading has failed.
+	UnreadLogs []string
 }
 
 // Find returns the group's workload. The error says why there is none, and what to do.

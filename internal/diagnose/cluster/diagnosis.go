@@ -67,6 +67,9 @@ func (all *Diagnoses) add(shared *engine.Shared, state *State, id subject.ID) *d
 		q.conclude()
 		q.Memory.Release()
 	})
+	for i := range d.Findings {
+		d.addLogLines(&d.Findings[i])
+	}
 	d.Finish()
 	all.Results = append(all.Results, engine.Result{Subject: id, Report: &d.Report, Observe: d.observation})
 	for i := range d.Findings {

@@ -3,13 +3,15 @@ package cluster
 import (
 	"cmp"
 	"fmt"
+	"slices"
+
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/infer"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/secrets"
 	"github.com/kraftside/kraftside/internal/text/wording"
-	"slices"
 )
 
 // brokerLogHypotheses are listed only with their evidence, because a missing line proves nothing.
@@ -72,6 +74,14 @@ func quoteFailure(f readings.Failure) string {
 		return "It logged that " + engine.Ago(f.At) + ", without an exception."
 	}
 	return "It logged this " + engine.Ago(f.At) + ": " + asQuotedSentence(f.Exception)
+}
+
+// withClass names the error in a cause's clause, because a notification may have no room for the evidence.
+func withClass(f readings.Failure) string {
+	if class := secrets.ExceptionClass(f.Exception); class != "" {
+		return " (" + class + ")"
+	}
+	return ""
 }
 
 func asQuotedSentence(exception string) string {
@@ -238,10 +248,13 @@ var failedToStart = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) infer.Fa
 		return infer.Fact{}
 	}
 	fix := "Fix that error, and then start it. Do not apply the same change to another broker."
+	if f.Exception == "" {
+		fix = "Read the error at the end of its log. Do not apply the same change to another broker."
+	}
 	if f.Kind == readings.OpenFiles {
 		fix = raiseFileLimit
 	}
-	return infer.Recorded("it failed to start", quoteFailure(f)).FixedBy(fix)
+	return infer.Recorded("it failed to start"+withClass(f), quoteFailure(f)).FixedBy(fix)
 })
 
 var hadFatalError = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) infer.Fact {
@@ -250,7 +263,7 @@ var hadFatalError = infer.NewQuestion(infer.BrokerLog, func(q *inquiry) infer.Fa
 	case f.Kind == readings.OpenFiles:
 		return infer.Recorded("it ran out of file descriptors", quoteFailure(f)).FixedBy(raiseFileLimit)
 	case f.IsFatal && f.Kind == readings.OtherError:
-		return infer.Recorded("it exited after a fatal error", quoteFailure(f)).FixedBy("Read that error in its log before you start it.")
+		return infer.Recorded("it exited after a fatal error"+withClass(f), quoteFailure(f)).FixedBy("Read that error in its log before you start it.")
 	}
 	return infer.Fact{}
 })

@@ -3,6 +3,10 @@ package cluster
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/infer"
@@ -13,15 +17,12 @@ import (
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/kafka"
-	"maps"
-	"slices"
-	"strings"
 )
 
 const severalDown engine.Problem = "brokersDown"
 
 var _ = defineForCluster(rule{
-	Kind: "brokersDown", Place: rootcause.InCluster, Rank: 40, Problem: severalDown,
+	Kind: "brokersDown", Place: rootcause.InCluster, Rank: 40, Problem: severalDown, LacksCause: true,
 	Needs: engine.Health, Was: "had several brokers down{for}", Supersedes: []engine.Kind{brokersUnstable},
 	Check: (*diagnosis).checkBrokersDown,
 	Manual: engine.Manual{

@@ -15,7 +15,7 @@ import (
 
 // Brokers that crash in turn usually do so under a load that a restart does not remove, so their next crashes belong to the same outage.
 var brokersUnstable = defineForCluster(rule{
-	Kind: "brokersUnstable", Place: rootcause.InCluster, Rank: 45, Problem: severalDown,
+	Kind: "brokersUnstable", Place: rootcause.InCluster, Rank: 45, Problem: severalDown, LacksCause: true,
 	Needs: engine.Health, Was: "had brokers that crashed in turn{for}",
 	Check: (*diagnosis).checkBrokersUnstable,
 	Manual: engine.Manual{

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"slices"
+
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/measure"
@@ -11,12 +13,11 @@ import (
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
-	"slices"
 )
 
 // ClusterUnreachable is the kind of the outage of all brokers or all but one, when that also hides the metadata.
 var ClusterUnreachable = defineForCluster(rule{
-	Kind: "clusterUnreachable", Place: rootcause.InCluster, Rank: 10, Problem: severalDown,
+	Kind: "clusterUnreachable", Place: rootcause.InCluster, Rank: 10, Problem: severalDown, LacksCause: true,
 	Needs: engine.Health | engine.Metadata | engine.Probes, Was: "was unreachable{for}",
 	Check: (*diagnosis).checkClusterUnreachable,
 	Manual: engine.Manual{

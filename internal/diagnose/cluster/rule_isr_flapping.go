@@ -15,7 +15,7 @@ import (
 )
 
 var _ = defineForBroker(rule{
-	Kind: "isrFlapping", Place: rootcause.InCluster, Rank: 60, Problem: replication,
+	Kind: "isrFlapping", Place: rootcause.InCluster, Rank: 60, Problem: replication, LacksCause: true,
 	Needs: engine.Health | engine.Metadata, Alert: replicationAlert, Was: "had flapping ISRs{for}",
 	Check: (*diagnosis).checkISRFlapping,
 	Manual: engine.Manual{

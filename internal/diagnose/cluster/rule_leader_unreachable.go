@@ -9,7 +9,7 @@ import (
 )
 
 var _ = defineForBroker(rule{
-	Kind: "leaderUnreachable", Place: rootcause.InCluster, Rank: 70, Problem: replication,
+	Kind: "leaderUnreachable", Place: rootcause.InCluster, Rank: 70, Problem: replication, LacksCause: true,
 	Needs: engine.Health | engine.Metadata, Alert: replicationAlert, Was: "had followers out of sync{for}",
 	Check: (*diagnosis).checkLeaderUnreachable,
 	Manual: engine.Manual{

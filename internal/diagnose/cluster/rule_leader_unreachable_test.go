@@ -16,6 +16,11 @@ func TestLeaderUnreachable(t *testing.T) {
 	clustertest.CheckRule(t, "leaderUnreachable", clustertest.Cases{
 		"healthy":             {func(*clustertest.Cluster) {}, nil},
 		"both followers left": {func(c *clustertest.Cluster) { c.SetISR("orders", 2) }, blamed},
+		"its followers log errors about it": {func(c *clustertest.Cluster) {
+			c.SetISR("orders", 2)
+			logsFromNowOn(c, 1, 2)
+			logsFromNowOn(c, 3, 2)
+		}, blamed},
 		"it is cut off in both directions": {func(c *clustertest.Cluster) {
 			c.SetISR("orders", 2)
 			c.SetISR(kafka.OffsetsTopic, 1, 3)

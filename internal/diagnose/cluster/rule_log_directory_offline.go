@@ -17,7 +17,7 @@ import (
 const logDirectoryOffline engine.Kind = "logDirectoryOffline"
 
 var _ = defineForBroker(rule{
-	Kind: logDirectoryOffline, Place: rootcause.InCluster, Rank: 60,
+	Kind: logDirectoryOffline, Place: rootcause.InCluster, Rank: 60, LacksCause: true,
 	Needs: engine.Health, Alert: engine.Alerting{IsAlwaysSent: true}, Was: "had replicas in a failed log directory{for}",
 	Check: (*diagnosis).checkLogDirectoryOffline,
 	Manual: engine.Manual{

@@ -13,7 +13,7 @@ import (
 )
 
 var quorumDegraded = defineForCluster(rule{
-	Kind: "quorumDegraded", Place: rootcause.InCluster, Rank: 100,
+	Kind: "quorumDegraded", Place: rootcause.InCluster, Rank: 100, LacksCause: true,
 	Needs: engine.Health, Alert: engine.Alerting{IsAlwaysSent: true}, Was: "had a degraded controller quorum{for}",
 	Check: (*diagnosis).checkQuorumDegraded,
 	Manual: engine.Manual{

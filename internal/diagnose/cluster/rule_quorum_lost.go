@@ -16,7 +16,7 @@ import (
 
 // A cluster without a quorum writes no record about it, and its brokers keep serving their last metadata.
 var _ = defineForCluster(rule{
-	Kind: "quorumLost", Place: rootcause.InCluster, Rank: 20,
+	Kind: "quorumLost", Place: rootcause.InCluster, Rank: 20, LacksCause: true,
 	Needs: engine.Health | engine.Metadata | engine.Probes, Alert: engine.Alerting{SparesPartitions: true}, Was: "had no controller quorum{for}",
 	Check: (*diagnosis).checkQuorumLost,
 	Manual: engine.Manual{

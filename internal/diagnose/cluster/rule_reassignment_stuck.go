@@ -14,7 +14,7 @@ import (
 )
 
 var reassignmentStuck = defineForBroker(rule{
-	Kind: "reassignmentStuck", Place: rootcause.InCluster, Rank: 70,
+	Kind: "reassignmentStuck", Place: rootcause.InCluster, Rank: 70, LacksCause: true,
 	Symptom: rootcause.OutOfSync, NamesCause: true,
 	Needs: engine.Health | engine.Metadata, Alert: engine.Alerting{IsAlwaysSent: true}, Was: "had a stuck reassignment{for}",
 	Check: (*diagnosis).checkReassignmentStuck,

@@ -17,7 +17,7 @@ import (
 // These rules report the partitions of the whole cluster. They lead only if no finding about a broker accounts for them.
 
 var offlinePartitions = defineForCluster(rule{
-	Kind: "offlinePartitions", Place: rootcause.InCluster, Rank: 70,
+	Kind: "offlinePartitions", Place: rootcause.InCluster, Rank: 70, LacksCause: true,
 	Needs: engine.Health, Was: "had offline partitions{for}",
 	Check: (*diagnosis).checkOfflinePartitions,
 	Manual: engine.Manual{
@@ -28,7 +28,7 @@ var offlinePartitions = defineForCluster(rule{
 })
 
 var underMinISRPartitions = defineForCluster(rule{
-	Kind: "underMinIsrPartitions", Place: rootcause.InCluster, Rank: 80,
+	Kind: "underMinIsrPartitions", Place: rootcause.InCluster, Rank: 80, LacksCause: true,
 	Needs: engine.Health, Was: "had partitions below min.insync.replicas{for}",
 	Check: (*diagnosis).checkUnderMinISRPartitions,
 	Manual: engine.Manual{
@@ -45,7 +45,7 @@ var underMinISRPartitions = defineForCluster(rule{
 const catchUpTime = 15 * minute
 
 var underReplicated = defineForCluster(rule{
-	Kind: "underReplicated", Place: rootcause.InCluster, Rank: 90,
+	Kind: "underReplicated", Place: rootcause.InCluster, Rank: 90, LacksCause: true,
 	Needs: engine.Health, Alert: engine.Alerting{IsAlwaysSent: true, After: catchUpTime}, Was: "had under-replicated partitions{for}",
 	Check: (*diagnosis).checkUnderReplicated,
 	Manual: engine.Manual{

@@ -18,7 +18,7 @@ import (
 const writesSlow engine.Kind = "writesSlow"
 
 var _ = defineForBroker(rule{
-	Kind: writesSlow, Place: rootcause.InCluster, Rank: 105,
+	Kind: writesSlow, Place: rootcause.InCluster, Rank: 105, LacksCause: true,
 	Needs: engine.Health, Alert: engine.Alerting{SparesPartitions: true}, Was: "held up writes{for}",
 	Check: (*diagnosis).checkWritesSlow,
 	Manual: engine.Manual{
@@ -60,7 +60,7 @@ func (d *diagnosis) checkWritesSlow() {
 	if !h.isLocated {
 		f.Clause, text.Summary = "replication is slow", waits+" to be replicated from "+d.Subject.String()
 	}
-	d.explainHoldup(h, &text)
+	f.NamesResource = d.explainHoldup(h, &text)
 
 	queued := d.queueTime(h)
 	if queued > 0 {
@@ -171,8 +171,8 @@ var resources = []struct {
 	{signals.DiskLatency, "its disk is slow", "Check its volume's IOPS and throughput limits, its health, and what else uses it."},
 }
 
-// explainHoldup says why the broker is named, and adds its high signals.
-func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) {
+// explainHoldup says why the broker is named, and adds its high signals. It reports whether one supports a cause.
+func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) bool {
 	all := d.View.Readings.Signals(d.Subject, d.Now)
 	var clauses, fixes, supporting []string
 	for _, r := range resources {
@@ -200,6 +200,7 @@ func (d *diagnosis) explainHoldup(h *holdup, text *wording.Diagnosis) {
 		text.Remedy = "Check the garbage collection pauses, CPU, disk and network of this broker and its followers."
 	}
 	text.Note(high...)
+	return clauses != nil
 }
 
 // standsOut reports false for a high level that all brokers have always had, which says nothing about this one.

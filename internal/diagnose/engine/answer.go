@@ -9,6 +9,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
+	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -88,6 +89,10 @@ func (d *Diagnosis) partsOf(f *Finding) (all shortanswer.Parts) {
 		if shortanswer.Words(text.Evidence, text.Detail) <= shortEvidence {
 			why.Add(shortanswer.Why, shortanswer.Detail, text.Detail)
 		}
+	}
+	if len(f.LogLines) > 0 && f.LogLines[0].Leads {
+		why = slices.Clone(why.WithoutGuesses())
+		why.AddMomentary(shortanswer.Why, shortanswer.Essential, Capitalized(wording.LogLine(&f.LogLines[0], Ago)))
 	}
 	all = slices.Concat(all, placeParts(f, why), why)
 	next, add := f.Next, all.Add

@@ -2,6 +2,8 @@ package engine
 
 import (
 	"cmp"
+	"slices"
+
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/measure"
@@ -12,7 +14,7 @@ import (
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/rebalance"
-	"slices"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // SilentTopics describes the topics of a group that receive no messages.
@@ -71,6 +73,7 @@ type Finding struct {
 	Ignored       bool
 	ClientEvent   int
 	Pods          *podfacts.Reference
+	LogLines      []api.LogLine `json:",omitempty"`
 	// These are documented on incident.Symptom.
 	Grace, Until                      int64
 	Persists, IsRoutine, IsRecovering bool
@@ -138,6 +141,8 @@ type Intermediate struct {
 	LacksPlaceEvidence bool
 	// IsConsequence is set if the finding can result from messages being held up: see placeConsequences.
 	IsConsequence bool
+	// NamesResource is set if a rule that usually lacks a cause has found one.
+	NamesResource bool
 	// IsAfterRepair is set if the leading cause has been removed, but its effect lasts.
 	IsAfterRepair bool
 	// YieldsTo is incident.Symptom.YieldsTo.

@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"github.com/kraftside/kraftside/internal/facts/signals"
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -29,6 +30,8 @@ type Node struct {
 	// Log and OOMKills are read only by the broker's own sidecar. A standalone process has a Log for kafka.NoNode.
 	Log      *Log      `json:"log,omitempty"`
 	OOMKills *OOMKills `json:"oomKills,omitempty"`
+	// Digest holds the unusual lines of that log. It is nil if there are none.
+	Digest *logdigest.Digest `json:"digest,omitempty"`
 	// Replicas is the progress of the broker's replicas that are out of sync.
 	Replicas *Replicas `json:"replicas,omitempty"`
 	// NewProducers lists the partitions of the broker that short-lived producers write to, while there is a storm of producer IDs.

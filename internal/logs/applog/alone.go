@@ -114,7 +114,7 @@ func (r *Result) Groups(event int) []string {
 func (r *Result) End() (last int64) {
 	for _, s := range r.logs.streams {
 		if !s.isForeign() && !s.isOnlyDump() {
-			last = max(last, s.covered().last)
+			last = max(last, s.covered().Last)
 		}
 	}
 	return last

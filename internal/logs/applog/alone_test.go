@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 func TestPositionsWithoutACluster(t *testing.T) {
@@ -19,7 +21,7 @@ func TestPositionsWithoutACluster(t *testing.T) {
 
 		"offset 90 of partition 1": none, "topic=orders offset=90": none, "malformed JSON at byte offset 90": none, "mail to a-1@example.com": none,
 	} {
-		s.folded = appendFolded(nil, []byte(line))
+		s.folded = logentry.AppendFolded(nil, []byte(line))
 		assert.Equal(t, want, s.findPosition([]byte(line)), line)
 	}
 }

@@ -17,8 +17,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/internal/logs/unwrap"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 const (
@@ -35,7 +37,7 @@ type Logs struct {
 	files   []*file
 	streams []*stream
 	clusterSet
-	templateSet
+	templates   logdigest.Table[*template]
 	threadCount int
 	// consumerThreads holds the names of the threads that have logged as a consumer of the group.
 	consumerThreads []string
@@ -45,7 +47,6 @@ type Logs struct {
 	unwrapper             unwrap.Reader
 	parser, nested        logline.Parser
 	folded, lower, fields []byte
-	shape                 shape
 }
 
 // file is one input.
@@ -73,11 +74,14 @@ var indexOnce sync.Once
 // New returns an empty collection.
 func New(s *Subject) *Logs {
 	indexOnce.Do(indexPhrases)
-	return &Logs{Subject: s, parser: logline.Parser{KeepsFields: true}}
+	l := &Logs{Subject: s, parser: logline.Parser{KeepsFields: true}}
+	// The numbers of the replaced templates are lost, so the remaining ones would understate what was usual.
+	l.templates.Vary = func(t *logdigest.Template[*template]) { t.Extra.series = nil }
+	return l
 }
 
-// Read adds a text, which may be the export of a log service. savedAt is when it was last written, or the zero time if that is not known. After an error, the part that was read
-// still counts.
+// Read adds a text, which may be the export of a log service. savedAt is when it was last written, or the zero time if that
+// is not known. After an error, the part that was read still counts.
 func (l *Logs) Read(name string, r io.Reader, savedAt time.Time) error {
 	f := l.newFile(name)
 	if !savedAt.IsZero() {
@@ -121,7 +125,7 @@ func (l *Logs) streamOf(f *file, source []byte) *stream {
 		source, s = nil, f.streams[""]
 	}
 	if s == nil {
-		s = &stream{Logs: l, file: f, source: string(source)}
+		s = &stream{Logs: l, file: f, source: string(source), number: len(l.streams), node: kafka.NoNode}
 		s.mentionsGroup, s.joined = f.isOfConsumer || l.namesInstance(source), slices.Clone(f.members)
 		f.streams[s.source], l.streams = s, append(l.streams, s)
 	}

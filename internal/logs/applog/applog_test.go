@@ -16,6 +16,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -125,7 +126,7 @@ func TestPositions(t *testing.T) {
 		"for partition payments-1 at offset 90": none, "payments [1] at offset 90": none, "topic=payments partition=1 offset=90": none,
 		"record at offset 91": none, "90 orders failed": none, "cache node orders-1 is slow": none, "GET http://orders:1/x failed": none, "GET /orders/1 failed": none, "malformed JSON at byte offset 90": none,
 	} {
-		s.folded = appendFolded(nil, []byte(line))
+		s.folded = logentry.AppendFolded(nil, []byte(line))
 		assert.Equal(t, want, s.findPosition([]byte(line)), line)
 	}
 }
@@ -281,7 +282,7 @@ func TestQuotesAreMaskedAndEscaped(t *testing.T) {
 		"Cookie: a=b; session=hunter2", "InvalidTokenException: password=hunter2",
 		strings.Repeat("x ", 502) + "amqp://app:hunter2andmore@db",
 	} {
-		assert.NotContains(t, quote(line[:min(len(line), maxKept)]), "hunter2", line)
+		assert.NotContains(t, quote(line[:min(len(line), logentry.MaxKept)]), "hunter2", line)
 	}
 	for _, line := range []string{
 		"Authentication failed: Invalid username or password", "KeyError: 'DATABASE_URL'", "Unexpected token '<'", "A.b (SecretStore.java:7)",
@@ -290,7 +291,7 @@ func TestQuotesAreMaskedAndEscaped(t *testing.T) {
 		assert.Equal(t, line, quote(line))
 	}
 	assert.NotContains(t, quote("a\x1b]0;b\x07\u202e\U000e0041"), "\x1b")
-	assert.Equal(t, strings.Repeat("word ", 25)+"word...", quote(strings.Repeat("word ", 200)))
+	assert.Equal(t, strings.Repeat("word ", 15)+"..."+strings.Repeat(" word", 10), quote(strings.Repeat("word ", 200)))
 }
 
 // Only the names that the cluster has supplied may reach a sidecar, and only an exception's class may be shown without quotes.

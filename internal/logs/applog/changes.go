@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -19,24 +21,21 @@ func (c *comparison) candidates() []candidate {
 	all := c.restarts()
 	var starts int64
 	if len(all) > 0 {
-		starts = all[0].occurrences.count
+		starts = all[0].occurrences.Count
 	}
 	all = append(all, c.lastLines()...)
+	all = append(all, c.newLines(starts)...)
 	for _, h := range c.histories {
-		switch {
-		case c.split == 0:
-		case c.isNew(h):
-			all = append(all, h.candidate(NewLine, h.all, c.rateNew(h, starts)))
-		case c.hasStopped(h):
+		if c.split != 0 && c.hasStopped(h) {
 			all = append(all, h.candidate(Stopped, h.all, stoppedScore-penaltyOf(h)))
 		}
-		if c.split != 0 && !c.mayHaveForgotten(h.hash) {
+		if c.split != 0 && !c.templates.MayHaveForgotten(h.Hash) {
 			all = append(all, c.changedValues(h)...)
 		}
 	}
 	return slices.DeleteFunc(all, func(one candidate) bool {
-		isAfterPastProblem := one.occurrences.first > c.until+lead && c.until < c.now
-		isRoutine := one.isChatter && one.level < logline.Warn && one.occurrences.count < minRepeats && one.kind != Start
+		isAfterPastProblem := one.occurrences.First > c.until+logdigest.Lead && c.until < c.now
+		isRoutine := one.isChatter && one.Level < logline.Warn && one.occurrences.Count < minRepeats && one.kind != Start
 		return isAfterPastProblem || isRoutine
 	})
 }
@@ -48,76 +47,72 @@ func penaltyOf(h *history) int {
 	return 0
 }
 
-// pace returns the mean pause between some occurrences.
-func (b burst) pace() int64 { return (b.last - b.first) / max(1, b.count-1) }
-
 // continues reports whether some occurrences last until the end of the log.
-func (c *comparison) continues(b burst) bool {
-	return min(c.covered.last, c.until)-b.last <= max(runPause, 3*b.pace())
-}
-
-func (c *comparison) isNew(h *history) bool {
-	// A periodic line may just not have been due.
-	wasDue := h.all.first-c.covered.first > h.all.pace()
-	return !h.hasEarlier && wasDue && !c.resemblesEarlier(h)
+func (c *comparison) continues(b logdigest.Burst) bool {
+	return b.LastsUntil(min(c.covered.Last, c.until))
 }
 
 func (c *comparison) soundsBad(h *history) bool {
-	c.folded = appendFolded(c.folded[:0], h.line)
+	c.folded = logentry.AppendFolded(c.folded[:0], h.Line)
 	hasFailedStatus := slices.ContainsFunc(h.series, func(s series) bool {
-		return len(s.statuses) == 1 && s.statuses[0].id >= lowestFailure && s.statuses[0].count >= minRepeats
+		return len(s.statuses) == 1 && s.statuses[0].id >= lowestFailure && s.statuses[0].Count >= minRepeats
 	})
-	hasBadWord := affirms(c.folded, badWords) || affirms(c.folded, lossWords)
-	return h.level >= logline.Warn || hasBadWord || hasFailedStatus && namesStatus(c.folded)
+	hasBadWord := logentry.Affirms(c.folded, logentry.BadWords) || logentry.Affirms(c.folded, logentry.LossWords)
+	return h.Level >= logline.Warn || hasBadWord || hasFailedStatus && namesStatus(c.folded)
 }
 
 var statusWords = bytes.Fields([]byte("http status code respon returned"))
 
-func namesStatus(folded []byte) bool { return hasAny(folded, statusWords) }
+func namesStatus(folded []byte) bool { return logentry.HasAny(folded, statusWords) }
 
 // namesWaitingMessage reports whether a line names the offset at which a partition has stopped.
 func (c *comparison) namesWaitingMessage(h *history, line []byte) bool {
-	c.folded = appendFolded(c.folded[:0], line)
+	c.folded = logentry.AppendFolded(c.folded[:0], line)
 	p := h.stream.findPosition(line)
 	return p.offset >= 0 && slices.Contains(c.stoppedAt[p.offset], partition{p.topic, p.partition})
 }
 
-// rateNew scores a new template. starts is the number of apparent restarts.
-func (c *comparison) rateNew(h *history, starts int64) int {
-	score, soundsBad := singleScore, c.soundsBad(h)
-	endedBeforeOnset := c.hasProblem && h.all.last < c.onset
-	beganWithProblem := h.all.first <= c.onset+lead
-	switch {
-	case h.all.count >= minRepeats && c.continues(h.all):
-		score = repeatedScore
-	case endedBeforeOnset || !beganWithProblem: // any large application has some rare line at any time
-		return singleScore - penaltyOf(h)
+// newLines returns the templates that are new or have surged. starts is the number of apparent restarts.
+func (c *comparison) newLines(starts int64) (all []candidate) {
+	digests := c.digests(func(t *template) int {
+		h := c.byHash[t.Hash]
+		bias := 0
+		if c.namesWaitingMessage(h, h.Line) {
+			bias += waitingBonus
+		}
+		if starts > 0 && h.all.Count <= starts+1 && !c.soundsBad(h) { // it is probably a part of the startup
+			bias -= startupPenalty
+		}
+		return bias
+	})
+	q := c.question()
+	q.Until = min(q.Until, c.covered.Last)
+	for _, e := range logdigest.Rank(digests, q) {
+		if e.Novelty == logdigest.Unknown {
+			continue
+		}
+		h, score := c.byHash[e.Hash], singleScore
+		// Any large application has some rare line at any time.
+		isAtOnset := e.BeganWithProblem && e.Occurrences.Last >= c.onset
+		if e.Recurs || isAtOnset && (e.SoundsBad || e.Bias > 0) {
+			score = max(leadScore, (leadScore+e.Score)/2)
+		}
+		all = append(all, h.candidate(PatternKind(e.Novelty), e.Occurrences, score-penaltyOf(h)))
 	}
-	if beganWithProblem {
-		score += onsetBonus
-	}
-	if soundsBad {
-		score += failureBonus
-	} else if starts > 0 && h.all.count <= starts+1 { // it is probably a part of the startup
-		score -= startupPenalty
-	}
-	if c.namesWaitingMessage(h, h.line) {
-		score += waitingBonus
-	}
-	return score - penaltyOf(h)
+	return all
 }
 
 func (c *comparison) hasStopped(h *history) bool {
 	const missedTurns = 3
 	usualPause := max(h.longestPause, 10*second)
-	wasRegular := h.all.count >= minRegular && h.all.first < c.split && h.all.last-h.all.first >= missedTurns*h.longestPause
-	lastedUntilSplit := h.all.last+usualPause >= c.split && h.all.last-h.all.first >= shortestBaseline/2
+	wasRegular := h.all.Count >= minRegular && h.all.First < c.split && h.all.Last-h.all.First >= missedTurns*h.longestPause
+	lastedUntilSplit := h.all.Last+usualPause >= c.split && h.all.Last-h.all.First >= logdigest.ShortestBaseline/2
 	// Another process that continues says nothing about this one, whose log may just be older.
 	var end int64
 	for _, t := range h.parts {
-		end = max(end, t.stream.covered().last)
+		end = max(end, t.stream.covered().Last)
 	}
-	isOverdue := min(end, c.until)-h.all.last > missedTurns*usualPause
+	isOverdue := min(end, c.until)-h.all.Last > missedTurns*usualPause
 	return wasRegular && lastedUntilSplit && isOverdue && !h.isUndated
 }
 
@@ -142,10 +137,10 @@ func (c *comparison) changedValues(h *history) (all []candidate) {
 	}
 	for _, place := range places {
 		for _, found := range []candidate{c.newStatus(h, place), c.jump(h, place)} {
-			if found.occurrences.count == 0 {
+			if found.occurrences.Count == 0 {
 				continue
 			}
-			if c.hasProblem && found.occurrences.last < c.onset { // the group has worked since
+			if c.hasProblem && found.occurrences.Last < c.onset { // the group has worked since
 				found.score = singleScore
 			}
 			all = append(all, found)
@@ -156,15 +151,15 @@ func (c *comparison) changedValues(h *history) (all []candidate) {
 
 // newStatus returns the most frequent status of a failure that the baseline lacks. It has no occurrences if there is none.
 func (c *comparison) newStatus(h *history, place []placedSeries) candidate {
-	best := h.candidate(NewStatus, burst{}, statusScore)
-	byStatus, examples := make(map[int64]burst), make(map[int64]example)
+	best := h.candidate(NewStatus, logdigest.Burst{}, statusScore)
+	byStatus, examples := make(map[int64]logdigest.Burst), make(map[int64]example)
 	for _, s := range place {
 		if s.isNoStatus {
 			return best
 		}
 		for _, class := range s.statuses {
 			sum := byStatus[class.id]
-			sum.merge(s.in.actual(class.burst))
+			sum.Merge(s.in.actual(class.Burst))
 			byStatus[class.id], examples[class.id] = sum, class.example
 		}
 	}
@@ -172,19 +167,19 @@ func (c *comparison) newStatus(h *history, place []placedSeries) candidate {
 	var hadSuccess bool
 	for status := int64(lowestStatus); status <= highestStatus; status++ {
 		switch sum := byStatus[status]; {
-		case sum.count == 0:
-		case sum.first < c.split:
-			earlierLines, earlierStatuses = earlierLines+sum.count, earlierStatuses+1
+		case sum.Count == 0:
+		case sum.First < c.split:
+			earlierLines, earlierStatuses = earlierLines+sum.Count, earlierStatuses+1
 			hadSuccess = hadSuccess || status/10 == 20
-		case status >= lowestFailure && sum.count > best.occurrences.count:
+		case status >= lowestFailure && sum.Count > best.occurrences.Count:
 			best.occurrences, best.example = sum, examples[status]
 		}
 	}
 	// A measurement would not repeat its values.
 	if !hadSuccess || earlierLines < minRepeats*earlierStatuses {
-		best.occurrences = burst{}
+		best.occurrences = logdigest.Burst{}
 	}
-	if best.occurrences.count < minRepeats { // any server has an occasional failure
+	if best.occurrences.Count < minRepeats { // any server has an occasional failure
 		best.score = singleScore
 	}
 	return best
@@ -192,12 +187,12 @@ func (c *comparison) newStatus(h *history, place []placedSeries) candidate {
 
 // jump returns the lines whose number is far above the baseline's. It has no occurrences if there are none.
 func (c *comparison) jump(h *history, place []placedSeries) candidate {
-	found := h.candidate(Jumped, burst{}, jumpScore)
+	found := h.candidate(Jumped, logdigest.Burst{}, jumpScore)
 	var usual, usualLines int64
 	for _, s := range place {
 		for _, class := range s.sizes {
-			if s.in.actual(class.burst).first < c.split {
-				usual, usualLines = max(usual, class.highest), usualLines+class.count
+			if s.in.actual(class.Burst).First < c.split {
+				usual, usualLines = max(usual, class.highest), usualLines+class.Count
 			}
 		}
 	}
@@ -213,14 +208,14 @@ func (c *comparison) jump(h *history, place []placedSeries) candidate {
 			if class.id < leastBits || s.mayBeCounter && s.sizes[0].id < leastBits || usualLines < minRegular {
 				continue
 			}
-			found.occurrences.merge(s.in.actual(class.burst))
+			found.occurrences.Merge(s.in.actual(class.Burst))
 			lowestBits = min(lowestBits, class.id)
 			if class.id > highestBits {
 				highestBits, found.example = class.id, s.largest
 			}
 		}
 	}
-	if found.occurrences.count > 0 {
+	if found.occurrences.Count > 0 {
 		found.factor = powerOfTenBelow(1 << (lowestBits - 1) / (usual + 1))
 	}
 	return found

@@ -1,26 +1,23 @@
 package applog
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
 // clock follows the timestamps of a stream. A stream can mix forms, because librdkafka logs beside its application.
 type clock struct {
 	// spans holds the first and the last time in each form.
-	spans [logline.Zoned + 1]span
+	spans [logline.Zoned + 1]logdigest.Span
 	// floor is the latest time that an entry without a timestamp is known to follow.
 	floor logline.Time
 	// day is the number of midnights that times of day have passed.
 	day int64
 }
-
-// span is a closed interval. The zero value is empty.
-type span struct{ first, last int64 }
 
 // reordering is how much older than its predecessor an entry may be, because threads log concurrently.
 const reordering = 5 * minute
@@ -32,13 +29,14 @@ func (c *clock) advance(t logline.Time, now int64) (_ logline.Time, isBound bool
 	}
 	s := &c.spans[t.Form]
 	if t.Form == logline.TimeOfDay {
-		if t.At += (c.day + 2) * logline.Day; t.At < s.last-reordering {
+		if t.At += (c.day + 2) * logline.Day; t.At < s.Last-reordering {
 			c.day, t.At = c.day+1, t.At+logline.Day
-		} else if s.last != 0 && t.At > s.last+logline.Day-reordering {
+		} else if s.Last != 0 && t.At > s.Last+logline.Day-reordering {
 			t.At -= logline.Day
 		}
 	}
-	*s, c.floor = span{min(cmp.Or(s.first, t.At), t.At), max(s.last, t.At)}, t
+	s.Extend(logdigest.Once(t.At).Span)
+	c.floor = t
 	return t, false
 }
 
@@ -114,7 +112,7 @@ func (f *file) chooseZone(given *time.Location) zoneBasis {
 func (f *file) lastLocalTime() (last int64) {
 	for _, s := range f.streams {
 		for _, form := range []logline.Form{logline.TimeOfDay, logline.Local} {
-			last = max(last, s.actual(s.spans[form].last, form))
+			last = max(last, s.actual(s.spans[form].Last, form))
 		}
 	}
 	return last
@@ -128,17 +126,15 @@ func (s *stream) actual(at int64, form logline.Form) int64 {
 	case form == logline.TimeOfDay:
 		_, offset := time.UnixMilli(s.file.savedAt).In(s.file.zone).Zone()
 		latest := s.file.savedAt + skew + int64(offset)*second
-		at += (latest - s.spans[form].last) / logline.Day * logline.Day
+		at += (latest - s.spans[form].Last) / logline.Day * logline.Day
 	}
 	return logline.InZone(at, s.file.zone)
 }
 
 // covered returns the period from the stream's first timestamp to its last.
-func (s *stream) covered() (all span) {
+func (s *stream) covered() (all logdigest.Span) {
 	for form, one := range s.spans {
-		if first := s.actual(one.first, logline.Form(form)); first != 0 {
-			all = span{min(cmp.Or(all.first, first), first), max(all.last, s.actual(one.last, logline.Form(form)))}
-		}
+		all.Extend(logdigest.Span{First: s.actual(one.First, logline.Form(form)), Last: s.actual(one.Last, logline.Form(form))})
 	}
 	return all
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -32,7 +34,7 @@ type clusterKey struct {
 // cluster is a set of similar entries.
 type cluster struct {
 	clusterKey
-	words words
+	words logdigest.Words
 	level logline.Level
 	// isFailure is set if any of the entries says that something has failed or has been dropped.
 	isFailure bool
@@ -40,7 +42,7 @@ type cluster struct {
 	isDropAtInfo bool
 	// first and root are from the entry that began the latest burst after a pause.
 	first, root string
-	bursts      bursts
+	bursts      logdigest.Bursts
 	// template is the hash of the latest entry's template.
 	template uint64
 	// firstEntry and lastEntry are the numbers of those entries in their stream, and lastUse orders all clusters by their latest entry.
@@ -61,12 +63,12 @@ const maxClusters, maxPerKey = 2048, 16
 
 // add adds an entry to the first cluster that resembles it.
 func (s *stream) add(key clusterKey, e *entry) {
-	w := wordsOf(e.message)
-	if key.class = uint64(w[0]); isExceptionLine(e.root) {
-		key.class ^= xxh3.Hash(exceptionClass(e.root))
+	w := logdigest.WordsOf(e.message)
+	if key.class = uint64(w[0]); logentry.IsExceptionLine(e.Root) {
+		key.class ^= xxh3.Hash(logentry.LeadingName(e.Root))
 	}
 	similar := s.clusters[key]
-	i := slices.IndexFunc(similar, func(c *cluster) bool { return c.words.resemble(&w) })
+	i := slices.IndexFunc(similar, func(c *cluster) bool { return c.words.Resemble(&w) })
 	if i < 0 {
 		similar = s.makeRoom(key)
 		i, similar = len(similar), append(similar, &cluster{clusterKey: key, words: w, firstEntry: s.entries})
@@ -77,18 +79,18 @@ func (s *stream) add(key clusterKey, e *entry) {
 		s.findNames(e.message)
 	}
 	c := similar[i]
-	if c.lastEntry == 0 || e.at.At > c.bursts.last()+runPause {
-		c.first, c.root = string(e.message), string(e.root)
+	if c.lastEntry == 0 || e.at.At > c.bursts.Last()+logdigest.RunPause {
+		c.first, c.root = string(e.message), string(e.Root)
 		if len(e.telling) > 0 {
 			c.first = string(e.telling)
 		}
 	}
 	s.uses++
 	c.template = e.template
-	c.level, c.lastEntry, c.lastUse = max(c.level, e.level), s.entries, s.uses
+	c.level, c.lastEntry, c.lastUse = max(c.level, e.Level), s.entries, s.uses
 	c.isFailure = c.isFailure || e.isFailure() || e.reportsLoss()
 	c.isDropAtInfo = c.isDropAtInfo || e.marks&dropsAtInfo != 0
-	c.bursts.add(e.at.At)
+	c.bursts.Add(e.at.At)
 }
 
 // makeRoom returns the clusters with a key, after evicting some if a limit has been reached.
@@ -115,7 +117,7 @@ func byWorth(a, b *cluster) int {
 		switch {
 		case c.isCrash || c.isFatal || !isAboutOffset(c.kind) || c.isAtCommit():
 			return 2
-		case c.bursts.total() > 1:
+		case c.bursts.Total() > 1:
 			return 1
 		}
 		return 0
@@ -143,36 +145,4 @@ func (set *clusterSet) evict(c *cluster) {
 	}
 	set.size--
 	set.hasEvicted = true
-}
-
-// words holds hashes of the first words of a message. A word with a digit is probably a value, and is left out.
-type words [8]uint32
-
-func wordsOf(message []byte) (w words) {
-	n, hash, isValue := 0, uint32(0), false
-	for i := 0; i <= len(message) && n < len(w); i++ {
-		if i < len(message) && (folded[message[i]] != 0 || message[i] >= 0x80 || message[i] == '-' || message[i] == '_') {
-			hash, isValue = hash*31+uint32(message[i]), isValue || isDigit(message[i])
-			continue
-		}
-		if hash != 0 && !isValue {
-			w[n], n = hash, n+1
-		}
-		hash, isValue = 0, false
-	}
-	return w
-}
-
-// resemble reports whether at most a third of the words differ, in place.
-func (w *words) resemble(other *words) bool {
-	all, different := 0, 0
-	for i := range w {
-		if w[i] != 0 || other[i] != 0 {
-			all++
-		}
-		if w[i] != other[i] {
-			different++
-		}
-	}
-	return 3*different <= all
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"regexp"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 // This file reads the deadlock section that follows the threads of a JVM's dump. For each deadlock, it lists which thread waits for
@@ -62,10 +64,10 @@ func (d *deadlock) take(line []byte) bool {
 		if !d.isInStacks && len(d.waiters) < maxNames {
 			d.waiters = append(d.waiters, clip(string(text[1:len(text)-len(`":`)]), maxName))
 		}
-	case startsWith(text, "Java stack information"):
+	case logentry.StartsWith(text, "Java stack information"):
 		d.isInStacks = true
 	default:
-		return startsWith(text, "====")
+		return logentry.StartsWith(text, "====")
 	}
 	return true
 }

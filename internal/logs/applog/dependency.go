@@ -5,6 +5,7 @@ import (
 	"regexp"
 
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 // This file recognizes failed calls that no fixed phrase identifies. A decoder that is given another system's error page fails in
@@ -30,7 +31,7 @@ var socketErrors = [][]byte{[]byte("dial tcp "), []byte("read tcp "), []byte("wr
 
 // httpMarks returns the marks for an HTTP request or an HTTP error status in a line, which is also given in folded form.
 func httpMarks(line, folded []byte) mark {
-	if !hasAny(folded, httpWords) {
+	if !logentry.HasAny(folded, httpWords) {
 		return 0
 	}
 	if !httpStatus.Match(line) && !statusField.Match(line) && !httpRequest.Match(line) {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 func TestFailedDependencies(t *testing.T) {
@@ -52,6 +54,6 @@ func TestStatusInJSONLogs(t *testing.T) {
 		`{"http.response.status_code": "401"}`:                                        aboutHTTP,
 		`{"level":"error","msg":"cannot decode","value":"{\"id\":7,\"status\":503}"}`: 0,
 	} {
-		assert.Equal(t, want, httpMarks([]byte(line), appendFolded(nil, []byte(line))), line)
+		assert.Equal(t, want, httpMarks([]byte(line), logentry.AppendFolded(nil, []byte(line))), line)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"regexp"
 
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -53,15 +54,15 @@ func (s *stream) takeDumpLine(l *logline.Line) bool {
 	}
 	switch b[0] {
 	case 'F', 'P':
-		if startsWith(b, "Found one Java-level deadlock") {
+		if logentry.StartsWith(b, "Found one Java-level deadlock") {
 			s.beginDeadlock()
 			return true
 		}
-		if s.currentDeadlock != nil && startsWith(b, "Found ") && bytes.Contains(b, []byte(" deadlock")) { // the total
+		if s.currentDeadlock != nil && logentry.StartsWith(b, "Found ") && bytes.Contains(b, []byte(" deadlock")) { // the total
 			s.currentDeadlock = nil
 			return true
 		}
-		if startsWith(b, "Full thread dump ", "Python v") {
+		if logentry.StartsWith(b, "Full thread dump ", "Python v") {
 			s.beginDump()
 			if s.hasHeading = true; b[0] == 'F' && !s.entry.isBound {
 				s.takenAt = s.entry.at
@@ -69,7 +70,7 @@ func (s *stream) takeDumpLine(l *logline.Line) bool {
 			return true
 		}
 	case 'J':
-		if startsWith(b, "JNI global ref") {
+		if logentry.StartsWith(b, "JNI global ref") {
 			s.endThread()
 			s.hasEnd = true
 			return true
@@ -86,7 +87,7 @@ func (s *stream) takeDumpLine(l *logline.Line) bool {
 			return true
 		}
 	case 'g':
-		if m := goroutine.FindSubmatch(b); m != nil && !(s.entry.isOpen && s.entry.isCrash) {
+		if m := goroutine.FindSubmatch(b); m != nil && !(s.entry.isOpen && s.entry.IsCrash) {
 			s.beginThread(&thread{
 				language: golang, name: string(m[1]), id: string(m[1]), waitsFor: string(m[2]), isLasting: bytes.Contains(m[3], []byte(" minutes")),
 			})
@@ -121,7 +122,7 @@ func (s *stream) beginThread(t *thread) {
 	}
 	s.current, s.isReal = t, s.isReal || t.waitsFor != "running"
 	const heartbeat = "kafka-coordinator-heartbeat-thread | "
-	if startsWith([]byte(t.name), heartbeat) && len(s.heartbeatGroups) < maxNames {
+	if logentry.StartsWith([]byte(t.name), heartbeat) && len(s.heartbeatGroups) < maxNames {
 		s.heartbeatGroups = append(s.heartbeatGroups, t.name[len(heartbeat):])
 		if s.isAnyGroup() {
 			s.numberOfGroup([]byte(t.name[len(heartbeat):]))
@@ -137,13 +138,13 @@ func (s *stream) takeFrame(l *logline.Line) bool {
 	isIndented := len(text) < len(l.Body)
 	switch {
 	case t.language == golang && !isIndented:
-		s.pendingFunction = keep(s.pendingFunction, text)
-		return l.Time.Form == logline.Absent && (text[len(text)-1] == ')' || startsWith(text, "created by ", "..."))
+		s.pendingFunction = logentry.Keep(s.pendingFunction, text)
+		return l.Time.Form == logline.Absent && (text[len(text)-1] == ')' || logentry.StartsWith(text, "created by ", "..."))
 	case !isIndented || l.Time.Form != logline.Absent:
 		return false
 	case t.language == golang:
 		file, _, _ := bytes.Cut(text, []byte(" +0x"))
-		if open := bytes.LastIndexByte(s.pendingFunction, '('); open > 0 && !startsWith(s.pendingFunction, "created by ") {
+		if open := bytes.LastIndexByte(s.pendingFunction, '('); open > 0 && !logentry.StartsWith(s.pendingFunction, "created by ") {
 			t.addFrame(s.pendingFunction[:open], file)
 		}
 	case t.language == python:

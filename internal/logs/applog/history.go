@@ -1,10 +1,6 @@
 package applog
 
-import (
-	"cmp"
-	"maps"
-	"slices"
-)
+import "github.com/kraftside/kraftside/internal/logs/logdigest"
 
 // This file joins the templates of the group's streams, in actual times, and divides the log into a baseline and the rest.
 
@@ -14,7 +10,7 @@ type history struct {
 	*template
 	parts []*template
 	// all covers every entry, and later those that are certain to follow the baseline.
-	all, later   burst
+	all, later   logdigest.Burst
 	longestPause int64
 	// hasEarlier is set if an entry may precede the end of the baseline. spansSplit is set if the entries continue across that time.
 	hasEarlier, spansSplit bool
@@ -28,92 +24,63 @@ type comparison struct {
 	histories []*history
 	byHash    map[uint64]*history
 	// covered is the period of the logs. split is the end of the baseline, or 0 if there is none.
-	covered span
+	covered logdigest.Span
 	split   int64
 }
 
-const (
-	// shortestBaseline is how long before the onset a log must begin.
-	shortestBaseline = minute
-	// recently is the part of a log in which lines count as new if there is no problem.
-	recently = 60 * minute
-)
-
 func (l *Logs) compare() *comparison {
 	c := &comparison{Logs: l, byHash: make(map[uint64]*history)}
-	isOwn := make(map[*stream]bool)
 	for _, s := range l.streams {
-		isOwn[s] = !s.isForeign() && !s.isOnlyDump()
-		if one := s.covered(); isOwn[s] && one.first != 0 {
-			c.covered = span{min(cmp.Or(c.covered.first, one.first), one.first), max(c.covered.last, one.last)}
+		if s.isOwnLog() {
+			c.covered.Extend(s.covered())
 		}
 	}
-	c.split = c.findSplit()
-	templates := slices.Collect(maps.Values(l.templates))
-	slices.SortFunc(templates, func(a, b *template) int { return cmp.Compare(b.lastUse, a.lastUse) })
-	for _, t := range templates {
-		if isOwn[t.stream] {
-			c.add(t)
+	q := l.question()
+	c.split = q.Split(c.covered)
+	for _, t := range l.templates.Templates() {
+		if t.Extra.stream.isOwnLog() {
+			c.add(t.Extra)
 		}
 	}
 	return c
 }
 
-// findSplit leaves time for the lines that precede the onset, but at most half of what the log has before it.
-func (c *comparison) findSplit() int64 {
-	first, end := c.covered.first, min(c.covered.last, c.until)
-	switch {
-	case first == 0:
-	case c.hasProblem && c.onset-first >= shortestBaseline:
-		return max(c.onset-lead, (first+c.onset)/2)
-	case !c.hasProblem && end-first >= 2*shortestBaseline:
-		return max(end-recently, first+shortestBaseline)
+func (s *Subject) question() logdigest.Question {
+	if !s.hasProblem {
+		return logdigest.Question{Until: s.until}
 	}
-	return 0
+	return logdigest.Question{Onset: s.onset, Until: s.until}
 }
 
 // actual converts the times of some of the template's entries.
-func (t *template) actual(b burst) burst {
-	return burst{span{t.stream.actual(b.first, t.form), t.stream.actual(b.last, t.form)}, b.count}
+func (t *template) actual(b logdigest.Burst) logdigest.Burst {
+	return logdigest.Burst{Span: logdigest.Span{First: t.stream.actual(b.First, t.Form), Last: t.stream.actual(b.Last, t.Form)}, Count: b.Count}
 }
 
 func (c *comparison) add(t *template) {
-	h := c.byHash[t.hash]
+	h := c.byHash[t.Hash]
 	if h == nil {
-		h = &history{template: t, hasEarlier: c.split == 0 || c.mayHaveForgotten(t.hash)}
-		c.byHash[t.hash], c.histories = h, append(c.histories, h)
+		h = &history{template: t, hasEarlier: c.split == 0 || c.templates.MayHaveForgotten(t.Hash)}
+		c.byHash[t.Hash], c.histories = h, append(c.histories, h)
 	}
-	h.parts, h.isUndated = append(h.parts, t), h.isUndated || t.isBound
-	for i, b := range t.bursts.list[:t.bursts.n] {
+	h.parts, h.isUndated = append(h.parts, t), h.isUndated || t.IsBound
+	for i, b := range t.Bursts.All() {
 		b = t.actual(b)
-		if h.all.merge(b); b.first >= c.split {
-			h.later.merge(b)
+		if h.all.Merge(b); b.First >= c.split {
+			h.later.Merge(b)
 		} else {
-			h.hasEarlier, h.spansSplit = true, h.spansSplit || b.last >= c.split
+			h.hasEarlier, h.spansSplit = true, h.spansSplit || b.Last >= c.split
 		}
 		if i > 0 {
-			h.longestPause = max(h.longestPause, t.bursts.pauseBefore(i))
+			h.longestPause = max(h.longestPause, t.Bursts.PauseBefore(i))
 		}
 	}
-}
-
-// resemblesEarlier reports whether a template is probably an earlier one with another name in it. Each stream learns that by itself.
-func (c *comparison) resemblesEarlier(h *history) bool {
-	siblings := 0
-	for _, other := range c.histories {
-		if other.hasEarlier && other.family.hash == h.family.hash && other.words.resemble(&h.words) {
-			if siblings++; other.isVaried || h.isVaried || siblings == maxSiblings-1 {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // arrivalsDuring counts the members that first joined in a period.
-func (s *Subject) arrivalsDuring(period span) (count int64) {
+func (s *Subject) arrivalsDuring(period logdigest.Span) (count int64) {
 	for _, at := range s.arrivals {
-		if period.first <= at && at <= period.last {
+		if period.First <= at && at <= period.Last {
 			count++
 		}
 	}

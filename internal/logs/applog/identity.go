@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/internal/protocol/clients"
 )
@@ -122,7 +123,7 @@ func valueAfter(line []byte, keys ...string) []byte {
 		}
 		ends := ` ,"]`
 		switch {
-		case startsWith(rest, `"`, "'"):
+		case logentry.StartsWith(rest, `"`, "'"):
 			ends, rest = string(rest[:1]), rest[1:]
 		case strings.HasSuffix(key, `"`):
 			ends = `"`

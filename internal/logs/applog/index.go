@@ -49,27 +49,3 @@ func (x *index[T]) find(text []byte) iter.Seq2[int, T] {
 		}
 	}
 }
-
-// folded maps letters to lowercase, digits to themselves, and all other bytes to 0.
-var folded = func() (table [256]byte) {
-	for c := byte('a'); c <= 'z'; c++ {
-		table[c], table[c&^0x20] = c, c
-	}
-	for c := byte('0'); c <= '9'; c++ {
-		table[c] = c
-	}
-	return table
-}()
-
-// appendFolded appends only the letters and digits of a text, in lowercase. INVALID_SESSION_TIMEOUT, InvalidSessionTimeoutException and
-// "Invalid session timeout" then start alike.
-func appendFolded(dst, text []byte) []byte {
-	n := len(dst)
-	dst = append(dst, text...)
-	for _, c := range text {
-		if dst[n] = folded[c]; folded[c] != 0 {
-			n++
-		}
-	}
-	return dst[:n]
-}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 // This file finds what identifies a log outside a client's own lines: a member ID, an instance ID, or the message at which a partition
@@ -62,7 +64,7 @@ func (s *Subject) namesMember(line []byte) bool {
 	}
 	for end, m := range s.memberIDs.find(line) {
 		before, isWhole := bytes.CutSuffix(line[:end], []byte(m.id))
-		isExtended := end < len(line) && folded[line[end]] != 0 || len(before) > 0 && folded[before[len(before)-1]] != 0
+		isExtended := end < len(line) && logentry.IsAlphanumeric(line[end]) || len(before) > 0 && logentry.IsAlphanumeric(before[len(before)-1])
 		if isWhole && !isExtended {
 			return true
 		}
@@ -100,7 +102,7 @@ func (s *stream) followOffsets(line []byte) {
 		return
 	}
 	line = line[:min(len(line), maxNamesSearched)]
-	s.folded = appendFolded(s.folded[:0], line)
+	s.folded = logentry.AppendFolded(s.folded[:0], line)
 	stated := s.statedPosition(line)
 	isAtBeginning := stated.offset <= 0 // as is any new group
 	if stated.partition < 0 || isAtBeginning || bytes.Contains(s.folded, []byte("produce")) {
@@ -133,7 +135,7 @@ func (s *Subject) hasTopicText(line []byte) bool {
 // hasStoppedOffset reports whether a line has a number at which a partition has stopped.
 func (s *Subject) hasStoppedOffset(line []byte) bool {
 	if len(s.stoppedAt) <= len(s.fewStops) {
-		return hasAny(line, s.fewStops)
+		return logentry.HasAny(line, s.fewStops)
 	}
 	for at := 0; at < len(line); at++ {
 		if !isDigit(line[at]) {

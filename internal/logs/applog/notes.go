@@ -9,6 +9,7 @@ import (
 	"time"
 
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
@@ -17,6 +18,7 @@ type notes struct {
 	*Result
 	clock    humanize.Clock
 	withText bool
+	zoneFlag string
 	// namesCause is set if the files have explained the problem, so that their gaps no longer matter.
 	namesCause bool
 }
@@ -32,8 +34,8 @@ func (n *notes) list() []string {
 	for _, f := range n.logs.files {
 		all = append(all, n.aboutFile(f), n.aboutUnread(f))
 	}
-	for _, s := range n.logs.streams {
-		all = append(all, n.aboutDump(s))
+	for i := 0; i < len(n.logs.streams) && !n.logs.isPlain; i++ {
+		all = append(all, n.aboutDump(n.logs.streams[i]))
 	}
 	all = append(all, cmp.Or(n.aboutOwner(), n.aboutNewGroup(), n.aboutCoverage()))
 	all = slices.Compact(slices.DeleteFunc(all, func(note string) bool { return note == "" }))
@@ -49,7 +51,7 @@ func (n *notes) aboutFile(f *file) string {
 	case !slices.ContainsFunc(n.logs.streams, func(s *stream) bool { return s.file == f && (s.entries > 0 || s.isReal) }):
 		return name + " is empty."
 	case n.zones[f] == zoneOverridesFlag && n.hasEntries(f):
-		return fmt.Sprintf("--client-log-zone was ignored for %s, whose joins match the cluster's only in %s.", name, f.zoneName())
+		return fmt.Sprintf("%s was ignored for %s, whose joins match the cluster's only in %s.", n.zoneFlag, name, f.zoneName())
 	}
 	return ""
 }
@@ -71,7 +73,7 @@ func (n *notes) aboutAssumedZones() (all []string) {
 	}
 	for _, zone := range slices.Sorted(maps.Keys(namesByZone)) {
 		names := humanize.And(humanize.Limit(slices.Compact(namesByZone[zone]), 2))
-		all = append(all, fmt.Sprintf("The times in %s were read as %s. If that is wrong, add --client-log-zone.", names, zone))
+		all = append(all, fmt.Sprintf("The times in %s were read as %s. If that is wrong, add %s.", names, zone, n.zoneFlag))
 	}
 	return all
 }
@@ -155,11 +157,9 @@ func (n *notes) aboutNewGroup() string {
 
 // aboutCoverage says if no log covers the onset.
 func (n *notes) aboutCoverage() string {
-	l, own, all := n.logs, n.ownLogs(), span{}
+	l, own, all := n.logs, n.ownLogs(), logdigest.Span{}
 	for _, s := range own {
-		if one := s.covered(); one.first != 0 {
-			all = span{min(cmp.Or(all.first, one.first), one.first), max(all.last, one.last)}
-		}
+		all.Extend(s.covered())
 	}
 	if len(own) == 0 || l.onset == 0 || n.namesCause {
 		return ""
@@ -167,15 +167,29 @@ func (n *notes) aboutCoverage() string {
 	name, onset := "The log", n.clock.Second(l.onset)
 	hasLaterEntry := slices.ContainsFunc(n.observations, func(o observation) bool { return o.Since == 0 && o.cluster != nil && o.score >= 0 })
 	switch {
-	case all.first == 0 && slices.ContainsFunc(l.files, (*file).isMostlyOpaque): // another note says more
-	case all.first == 0:
+	case all.First == 0 && slices.ContainsFunc(l.files, (*file).isMostlyOpaque): // another note says more
+	case all.First == 0:
 		return name + " has no timestamps, so its errors may be old. kubectl logs --timestamps adds them."
 	case !l.knowsOnset:
-	case all.last < l.from() && !hasLaterEntry:
+	case all.Last < l.from() && !hasLaterEntry:
 		return fmt.Sprintf("%s ends at %s, and the problem began at about %s. If it is not current, pass %s.", name,
-			n.clock.Second(all.last), onset, l.wanted())
-	case all.first > l.onset+lead:
-		return fmt.Sprintf("%s begins at %s, but the problem began at about %s.", name, n.clock.Second(all.first), onset)
+			n.clock.Second(all.Last), onset, l.wanted())
+	case all.First > l.onset+logdigest.Lead:
+		return fmt.Sprintf("%s begins at %s, but the problem began at about %s.", name, n.clock.Second(all.First), onset)
 	}
 	return ""
+}
+
+// Unread returns an escaped clause for each file that was skipped, or read only in part. Binary files beside logs do not count.
+func (r *Result) Unread() (all []string) {
+	hasText := slices.ContainsFunc(r.logs.files, func(f *file) bool { return !f.IsBinary })
+	for _, f := range r.logs.files {
+		switch name := humanize.Escape(f.name); {
+		case f.IsBinary && !hasText:
+			all = append(all, name+" could not be read, because it is not text")
+		case f.IsCut:
+			all = append(all, "only the newest lines of "+name+" could be read")
+		}
+	}
+	return all
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -18,6 +19,8 @@ type PatternKind string
 const (
 	// NewLine is a template that the baseline lacks.
 	NewLine PatternKind = "new"
+	// Surged is an earlier template that has become far more frequent.
+	Surged PatternKind = "surged"
 	// NewStatus is an earlier template with a number from 400 to 599, where the baseline has only a few other such codes.
 	NewStatus PatternKind = "newStatus"
 	// Jumped is an earlier template with a number that is far larger than any in the baseline.
@@ -52,6 +55,8 @@ type Pattern struct {
 	Line string `json:"line,omitempty"`
 	// IsOfClient is set if a Kafka client seems to have written the lines, or if they describe a rebalance.
 	IsOfClient bool `json:"client,omitempty"`
+	// FitsProblem is set if the lines began with the problem, or recur with each restart.
+	FitsProblem bool `json:"-"`
 	// IsQuoted is set if a quote has such a line.
 	IsQuoted bool `json:"quoted,omitempty"`
 }
@@ -67,14 +72,14 @@ type candidate struct {
 	kind PatternKind
 	*history
 	source      *stream
-	occurrences burst
+	occurrences logdigest.Burst
 	example     example
 	factor      int64
 	score       int
 }
 
-func (h *history) candidate(kind PatternKind, occurrences burst, score int) candidate {
-	return candidate{kind: kind, history: h, source: h.stream, occurrences: occurrences, example: example{line: string(h.line)}, score: score}
+func (h *history) candidate(kind PatternKind, occurrences logdigest.Burst, score int) candidate {
+	return candidate{kind: kind, history: h, source: h.stream, occurrences: occurrences, example: example{line: string(h.Line)}, score: score}
 }
 
 // These are the scores of the kinds of patterns. A pattern is worth the default answer from leadScore on.
@@ -82,11 +87,10 @@ const (
 	statusScore, jumpScore        = 80, 75
 	lastWordScore, startScore     = 70, 55
 	ordinaryLastWordScore         = 45
-	repeatedScore, leadScore      = 45, 40
+	leadScore                     = 40
 	stoppedScore, singleScore     = 30, 25
 	perAttemptScore               = 20
-	failureBonus, waitingBonus    = 20, 15
-	onsetBonus                    = 5
+	waitingBonus                  = 15
 	clientPenalty, startupPenalty = 50, 25
 )
 
@@ -96,26 +100,26 @@ const maxPatterns, maxOfKind, maxOfClients = 8, 3, 1
 // addPatterns completes a report that has its quotes. quoted holds the hashes of their templates.
 func (r *Result) addPatterns(report *Report, quoted []uint64) {
 	c := r.logs.compare()
-	report.Patterns, report.HasTooManyTemplates = []Pattern{}, c.forgotten != nil
+	report.Patterns, report.HasTooManyTemplates = []Pattern{}, c.templates.HasForgotten()
 	if c.split != 0 {
-		report.Baseline = &Period{api.Time(c.covered.first), api.Time(c.split)}
+		report.Baseline = &Period{api.Time(c.covered.First), api.Time(c.split)}
 	}
 	all := c.candidates()
 	slices.SortStableFunc(all, func(a, b candidate) int {
-		return cmp.Or(b.score-a.score, cmp.Compare(b.occurrences.count, a.occurrences.count), cmp.Compare(a.lastUse, b.lastUse))
+		return cmp.Or(b.score-a.score, cmp.Compare(b.occurrences.Count, a.occurrences.Count), cmp.Compare(a.LastUse, b.LastUse))
 	})
 	var shown []candidate
 	for _, one := range all {
 		if len(shown) < maxPatterns && one.addsTo(shown) {
 			shown = append(shown, one)
 			p := c.patternOf(&one, report.HasText)
-			p.IsQuoted = slices.Contains(quoted, one.hash) && (one.kind == NewLine || one.kind == PerAttempt || one.kind == LastLine)
+			p.IsQuoted = slices.Contains(quoted, one.Hash) && slices.Contains([]PatternKind{NewLine, Surged, PerAttempt, LastLine}, one.kind)
 			report.Patterns = append(report.Patterns, p)
 		}
 	}
 	for i := range shown {
 		// A quote of the same line also has its exception, and says more than any pattern of a lower rank.
-		if isValue := shown[i].kind == NewStatus || shown[i].kind == Jumped; !isValue && slices.Contains(quoted, shown[i].hash) {
+		if isValue := shown[i].kind == NewStatus || shown[i].kind == Jumped; !isValue && slices.Contains(quoted, shown[i].Hash) {
 			break
 		}
 		if c.mayLead(&shown[i], report) {
@@ -150,10 +154,10 @@ func (c *comparison) mayLead(one *candidate, report *Report) bool {
 	if !c.hasProblem {
 		// A busy server always has some failed requests, which a short baseline may lack.
 		const maxLinesPerFailure = 20
-		isFrequent := one.occurrences.pace() <= maxLinesPerFailure*max(1, one.all.pace())
+		isFrequent := one.occurrences.Pace() <= maxLinesPerFailure*max(1, one.all.Pace())
 		isFailure := one.kind == NewStatus && isFrequent || one.kind == NewLine && c.soundsBad(one.history)
-		lasts := one.occurrences.count >= minRepeats && c.continues(one.occurrences)
-		isOverlooked := one.level <= logline.Info && report.Concern < RecentErrors
+		lasts := one.occurrences.Count >= minRepeats && c.continues(one.occurrences)
+		isOverlooked := one.Level <= logline.Info && report.Concern < RecentErrors
 		return isFailure && lasts && isOverlooked && !one.isChatter
 	}
 	if len(report.Quotes) == 0 {
@@ -165,9 +169,10 @@ func (c *comparison) mayLead(one *candidate, report *Report) bool {
 
 func (c *comparison) patternOf(one *candidate, withText bool) Pattern {
 	p := Pattern{
-		Kind: one.kind, Source: sourceName(one.source, withText), Count: one.occurrences.count, Factor: one.factor,
+		Kind: one.kind, Source: sourceName(one.source, withText), Count: one.occurrences.Count, Factor: one.factor,
 		IsOfClient: one.isChatter,
 	}
+	p.FitsProblem = one.kind == Start || one.kind == BeforeStart || !one.isUndated && c.beganWithProblem(one.occurrences.First)
 	sources := make(map[string]bool)
 	for _, t := range one.parts {
 		sources[t.stream.file.name+"\n"+t.stream.source] = true
@@ -177,8 +182,8 @@ func (c *comparison) patternOf(one *candidate, withText bool) Pattern {
 		p.Sources = 1
 	}
 	if !one.isUndated || one.kind == LastLine {
-		p.Since, p.Last = api.Time(one.occurrences.first), api.Time(one.occurrences.last)
-		p.HasStopped = one.kind == Stopped || !c.continues(one.occurrences) || c.now-one.occurrences.last > restartPause
+		p.Since, p.Last = api.Time(one.occurrences.First), api.Time(one.occurrences.Last)
+		p.HasStopped = one.kind == Stopped || !c.continues(one.occurrences) || c.now-one.occurrences.Last > logdigest.RestartPause
 	}
 	if withText {
 		p.Line = one.example.quote()

@@ -123,8 +123,12 @@ func TestNothingIsNewWithoutABaseline(t *testing.T) {
 
 func TestLineThatAnotherPodHadEarlierIsNotNew(t *testing.T) {
 	const line = "INFO waiting for lock"
-	assert.NotNil(t, report(t, healthChecks, every(onset, now, line)).Lead)
-	assert.Nil(t, report(t, sorted(healthChecks, once(earlier, line)), every(onset, now, line)).Lead)
+	lead := func(other string) string {
+		return summaryOf(report(t, sorted(healthChecks, other), every(onset, now, line)).Lead)
+	}
+	assert.Equal(t, "new 37: waiting for lock", lead(""))
+	assert.Equal(t, "surged 37: waiting for lock", lead(once(earlier, line)))
+	assert.Empty(t, lead(every(earlier, beforeOnset, line)))
 }
 
 // crashLoop returns 40 silent runs since the onset, and a subject whose group has had a new member for each.
@@ -153,7 +157,7 @@ func TestSilentRestarts(t *testing.T) {
 		"from the middle":      {work + loop, withMembers, []string{"beforeStart 40: handling orders-1@90", "perAttempt 40: shop 2.1 is up"}},
 		"from the onset":       {loop, withMembers, []string{"beforeStart 39: handling orders-1@90", "perAttempt 40: shop 2.1 is up"}},
 		"without any evidence": {loop, billing(), nil},
-		"a retry":              {once(earlier, "INFO connecting") + work + every(onset, now, "INFO connecting"), billing(), []string{"stopped 60: handling orders-1@59"}},
+		"a retry":              {once(earlier, "INFO connecting") + work + every(onset, now, "INFO connecting"), billing(), []string{"surged 37: connecting", "stopped 60: handling orders-1@59"}},
 	} {
 		var got []string
 		for _, p := range read(t, c.subject, c.log).Finish(nil).Report(nil, utc, true).Patterns {
@@ -206,7 +210,7 @@ func TestForgottenLineIsNotNew(t *testing.T) {
 	flood := withNames(strings.Repeat(once(earlier, "INFO @ @ @ @"), 20000))
 	got := report(t, once(earlier, rare)+flood+sorted(every(onset, now, rare), every(onset, now, "INFO waiting for lock")))
 	assert.True(t, got.HasTooManyTemplates)
-	require.Len(t, got.Patterns, 1)
+	assert.False(t, slices.ContainsFunc(got.Patterns[1:], func(p Pattern) bool { return p.Kind == NewLine }))
 	assert.Equal(t, "new 37: waiting for lock", summaryOf(got.Lead))
 }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/protocol/clients"
 )
 
@@ -93,7 +94,7 @@ func addPhrases(m meaning, all ...phrases) {
 			if some.isExact {
 				exactPhrases.add([]byte(text), new(m))
 			} else {
-				foldedPhrases.add(appendFolded(nil, []byte(text)), new(m))
+				foldedPhrases.add(logentry.AppendFolded(nil, []byte(text)), new(m))
 			}
 		}
 	}

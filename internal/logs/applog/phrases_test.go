@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
@@ -64,7 +65,7 @@ func allPhrases() (all []phrases) {
 // withProbe calls f while a phrase, and no other, adds the mark probe to the entries in which the reader finds it.
 func withProbe(text string, isExact bool, f func(probe mark)) {
 	const probe mark = 1 << 31
-	x, key := foldedPhrases, appendFolded(nil, []byte(text))
+	x, key := foldedPhrases, logentry.AppendFolded(nil, []byte(text))
 	if isExact {
 		x, key = exactPhrases, []byte(text)
 	}

@@ -1,6 +1,10 @@
 package applog
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/kraftside/kraftside/internal/logs/logentry"
+)
 
 // position is a partition of the group that an entry names. topic is empty if there is none, and offset is -1 if the entry names no
 // offset that is waiting there.
@@ -41,7 +45,7 @@ func (s *stream) findPosition(line []byte) position {
 	if found.topic == "" || found.partition < 0 {
 		return s.complete(found)
 	}
-	if found.offset < 0 && s.entry.marks&ofClient == 0 && !hasAny(s.folded, kafkaWords) { // the pods of a StatefulSet have such names too
+	if found.offset < 0 && s.entry.marks&ofClient == 0 && !logentry.HasAny(s.folded, kafkaWords) { // the pods of a StatefulSet have such names too
 		return none
 	}
 	waiting, isConsumed := s.waiting[partition{found.topic, found.partition}]
@@ -96,7 +100,7 @@ func positionIn(line []byte, topic string) position {
 		start := from + n
 		from = start + len(topic)
 		rest := line[from:]
-		if start > 0 && (isNameByte(line[start-1]) || line[start-1] == '/' && startsWith(rest, "/")) { // or it is a URL's path
+		if start > 0 && (isNameByte(line[start-1]) || line[start-1] == '/' && logentry.StartsWith(rest, "/")) { // or it is a URL's path
 			continue
 		}
 		number, afterNumber, hasNumber := cutNumber(rest, "-", "/", " [", "[", " [[", ":")
@@ -114,11 +118,11 @@ func positionIn(line []byte, topic string) position {
 }
 
 // isNameByte reports whether c can be part of a topic's name.
-func isNameByte(c byte) bool { return folded[c] != 0 || c == '.' || c == '_' || c == '-' }
+func isNameByte(c byte) bool { return logentry.IsAlphanumeric(c) || c == '.' || c == '_' || c == '-' }
 
 // continuesName reports whether the name before b continues in b. A period or a dash may also be punctuation.
 func continuesName(b []byte) bool {
-	return len(b) > 0 && (folded[b[0]] != 0 || len(b) > 1 && isNameByte(b[0]) && folded[b[1]] != 0)
+	return len(b) > 0 && (logentry.IsAlphanumeric(b[0]) || len(b) > 1 && isNameByte(b[0]) && logentry.IsAlphanumeric(b[1]))
 }
 
 // hasPartitionName reports whether a line has a name such as orders-0 or orders [0] next to the word partition or offset.

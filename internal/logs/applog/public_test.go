@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -59,11 +60,11 @@ func TestPublicReports(t *testing.T) {
 		require.NoError(t, err)
 		probe := read(t, NewSubject("", nil, nil, now), string(content))
 		probe.Finish(time.UTC)
-		covered := span{now.UnixMilli(), now.UnixMilli()}
-		if found := probe.streams[0].covered(); found.first != 0 {
+		covered := logdigest.Once(now.UnixMilli()).Span
+		if found := probe.streams[0].covered(); found.First != 0 {
 			covered = found
 		}
-		result := read(t, NewSubject(p.Group, p.group(covered.first), nil, time.UnixMilli(covered.last+second)), string(content)).Finish(time.UTC)
+		result := read(t, NewSubject(p.Group, p.group(covered.First), nil, time.UnixMilli(covered.Last+second)), string(content)).Finish(time.UTC)
 		var kinds []clientfacts.Kind
 		for _, e := range result.Facts.Events {
 			kinds = append(kinds, e.Kind)

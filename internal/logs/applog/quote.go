@@ -5,18 +5,15 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/text/humanize"
-	"github.com/kraftside/kraftside/internal/text/secrets"
 )
-
-// packageName matches the package of an exception's class.
-var packageName = regexp.MustCompile(`\b(?:[a-z][a-z0-9_]*\.){2,}([A-Z])`)
 
 // maxQuote is the length of a quote in characters. Two rows of the answer hold it.
 const maxQuote = 136
 
-// quote returns a line as the output shows it: masked, without package names, short and escaped. A long line loses its end, and also its
-// middle if the phrase that identifies it comes late.
+// quote returns a line as the output shows it: masked, without package names, short and escaped. A long line loses its middle. If a phrase
+// identifies it, that stays in view.
 func quote(line string) string { return quoteThrough(line, phraseEnd) }
 
 // Quoted returns a message from another system as the output shows a line of a log.
@@ -24,19 +21,19 @@ func Quoted(message string) string { return quote(message) }
 
 // quoteThrough is like quote, with a function that finds the end of the part that must remain.
 func quoteThrough(line string, findEnd func(string) int) string {
-	if len(line) == maxKept { // the rest of a credential may have been cut off, with the mark that identifies it
-		line = line[:max(strings.LastIndexByte(line, ' ')+1, maxKept/2)]
-	}
-	text := packageName.ReplaceAllString(secrets.Mask(strings.Join(strings.Fields(strings.ToValidUTF8(line, "\ufffd")), " ")), "$1")
+	text := logentry.Clean(line)
 	const head, context = 45, 55
 	end := findEnd(text)
+	if end == 0 {
+		return humanize.Escape(logentry.Shorten(text, maxQuote))
+	}
 	if end > maxQuote-len("...") && len(text) > maxQuote {
 		from := end - context
 		from += strings.IndexByte(text[from:end], ' ') + 1
 		text, end = clipWords(text, head)+" "+strings.ToValidUTF8(text[from:], ""), head+context
 	}
 	if len(text) > maxQuote { // further sentences usually hold general advice
-		if stop := strings.LastIndex(text[:maxQuote], ". "); stop >= end && end > 0 {
+		if stop := strings.LastIndex(text[:maxQuote], ". "); stop >= end {
 			text = text[:stop+1]
 		}
 	}
@@ -67,13 +64,13 @@ func offsetEnd(text string) int {
 func phraseEnd(text string) int {
 	var e entry
 	letters := 0
-	for end, m := range foldedPhrases.find(appendFolded(nil, []byte(text))) {
+	for end, m := range foldedPhrases.find(logentry.AppendFolded(nil, []byte(text))) {
 		if e.take(m) {
 			letters = end
 		}
 	}
 	for i := range len(text) {
-		if folded[text[i]] != 0 {
+		if logentry.IsAlphanumeric(text[i]) {
 			if letters--; letters == 0 {
 				return i + 1
 			}

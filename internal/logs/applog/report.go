@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/secrets"
 	"github.com/kraftside/kraftside/web/api"
@@ -71,6 +72,8 @@ type Quote struct {
 	Exception string `json:"exception,omitempty"`
 	// IsLinked is set if the diagnosis uses the entries, or if they name a stalled partition. Otherwise only their timing fits.
 	IsLinked bool `json:"linked"`
+	// FitsProblem is set if the entries began with the problem, or have ended the process.
+	FitsProblem bool `json:"-"`
 	// AlsoIn lists the other sources that have the same lines.
 	AlsoIn []string `json:"-"`
 }
@@ -148,7 +151,7 @@ func (r *Result) report(d *api.Diagnosis, used []int, clock humanize.Clock, with
 	}
 	report.leadWithOngoingError()
 	r.addPatterns(report, quoted)
-	n := notes{Result: r, clock: clock, withText: withText}
+	n := notes{Result: r, clock: clock, withText: withText, zoneFlag: "--client-log-zone"}
 	if f := d.Problem(); f != nil && f.Differential != nil {
 		n.namesCause = f.ClientEvent != 0 && f.Differential.Cause != nil
 	}
@@ -208,10 +211,11 @@ func (o *observation) quote(withText bool) Quote {
 	s, c := o.stream, o.cluster
 	q := Quote{Source: sourceName(s, withText), Kind: o.Kind, Count: o.Count, IsCrash: o.IsCrash, Lines: []string{}}
 	if o.Since != 0 {
-		q.Since, q.Last, q.HasStopped = api.Time(o.Since), api.Time(o.Last), !o.Repeats || s.now-o.Last > restartPause
+		q.Since, q.Last, q.HasStopped = api.Time(o.Since), api.Time(o.Last), !o.Repeats || s.now-o.Last > logdigest.RestartPause
 	}
+	q.FitsProblem = o.IsCrash || s.beganWithProblem(o.Since)
 	if !s.hasProblem && o.Since != 0 { // no onset singles out the latest run
-		q.Count, q.Since = c.bursts.total(), api.Time(s.actual(c.bursts.list[0].first, c.form))
+		q.Count, q.Since = c.bursts.Total(), api.Time(s.actual(c.bursts.All()[0].First, c.form))
 	}
 	if withText {
 		q.Lines = c.quotes()
@@ -240,8 +244,8 @@ func (report *Report) addQuote(o *observation, isUsed, withText bool) bool {
 }
 
 func resembles(a, b []string) bool {
-	ofA, ofB := wordsOf([]byte(strings.Join(a, " "))), wordsOf([]byte(strings.Join(b, " ")))
-	return ofA.resemble(&ofB)
+	ofA, ofB := logdigest.WordsOf([]byte(strings.Join(a, " "))), logdigest.WordsOf([]byte(strings.Join(b, " ")))
+	return ofA.Resemble(&ofB)
 }
 
 // quotes returns the telling line and the root exception. It omits the one that the other repeats, as wrappers do.

@@ -58,7 +58,7 @@ func (e *entry) takeReceiveFrame(frame []byte) {
 	if !bytes.Contains(frame, []byte("NetworkReceive.readFrom")) {
 		return
 	}
-	for _, line := range [][]byte{e.root, e.message} {
+	for _, line := range [][]byte{e.Root, e.message} {
 		if bytes.Contains(line, []byte("OutOfMemoryError")) {
 			e.take(cmp.Or(protocolMismatch(line), receiveOutOfMemory))
 			e.marks |= ofClient

@@ -3,6 +3,7 @@ package applog
 import (
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -17,12 +18,12 @@ func (c *comparison) restarts() (all []candidate) {
 	var opening, afterSilence *history
 	var perAttempt []*history
 	for _, h := range c.histories {
-		if h.spansSplit || h.later.count < 2 {
+		if h.spansSplit || h.later.Count < 2 {
 			continue
 		}
 		matchesArrivals := c.matchesArrivals(h)
-		isStart := h.opensLog() && h.level < logline.Warn && c.wasRare(h) && (matchesArrivals || c.recursWithOthers(h))
-		if isStart && (opening == nil || h.later.count > opening.later.count) {
+		isStart := h.opensLog() && h.Level < logline.Warn && c.wasRare(h) && (matchesArrivals || c.recursWithOthers(h))
+		if isStart && (opening == nil || h.later.Count > opening.later.Count) {
 			opening = h
 		}
 		if matchesArrivals {
@@ -50,7 +51,7 @@ func (c *comparison) restarts() (all []candidate) {
 }
 
 func (h *history) opensLog() bool {
-	return slices.ContainsFunc(h.parts, func(t *template) bool { return t.stream.opening == t.templateKey })
+	return slices.ContainsFunc(h.parts, func(t *template) bool { return t.stream.opening == t.Key })
 }
 
 func (h *history) meanSilence() int64 {
@@ -58,7 +59,7 @@ func (h *history) meanSilence() int64 {
 	for _, t := range h.parts {
 		sum += t.silence
 	}
-	return sum / h.all.count
+	return sum / h.all.Count
 }
 
 // wasRare reports whether a line was absent from most of the baseline, so that it is no regular line with which the log happens to begin.
@@ -66,14 +67,14 @@ func (c *comparison) wasRare(h *history) bool {
 	if c.split == 0 || h.isUndated || !h.hasEarlier {
 		return false
 	}
-	earlier := h.all.count - h.later.count
+	earlier := h.all.Count - h.later.Count
 	// A start is followed by a longer run than those since the onset.
-	ranLonger := h.longestPause > 2*h.later.pace() && h.longestPause >= shortestBaseline
-	return earlier <= minRegular*int64(len(h.parts)) && ranLonger && h.later.last >= c.onset && h.recursInOneLog()
+	ranLonger := h.longestPause > 2*h.later.Pace() && h.longestPause >= logdigest.ShortestBaseline
+	return earlier <= minRegular*int64(len(h.parts)) && ranLonger && h.later.Last >= c.onset && h.recursInOneLog()
 }
 
 func (h *history) recursInOneLog() bool {
-	return slices.ContainsFunc(h.parts, func(t *template) bool { return t.stream.opening == t.templateKey && t.bursts.n > 1 })
+	return slices.ContainsFunc(h.parts, func(t *template) bool { return t.stream.opening == t.Key && len(t.Bursts.All()) > 1 })
 }
 
 // recursWithOthers reports whether another line from the first seconds of the log recurs too, as the rest of a startup does. A client
@@ -81,39 +82,39 @@ func (h *history) recursInOneLog() bool {
 func (c *comparison) recursWithOthers(opening *history) (recurs bool) {
 	const startup = 10 * second
 	for _, h := range c.histories {
-		if h == opening || h.isUndated || h.all.first-opening.all.first > startup {
+		if h == opening || h.isUndated || h.all.First-opening.all.First > startup {
 			continue
 		}
-		if h.all.first == opening.all.first && h.all.last < c.split {
+		if h.all.First == opening.all.First && h.all.Last < c.split {
 			return false
 		}
-		recurs = recurs || !h.spansSplit && 2*h.later.count >= opening.later.count
+		recurs = recurs || !h.spansSplit && 2*h.later.Count >= opening.later.Count
 	}
 	return recurs
 }
 
 // matchesArrivals reports whether a line has occurred about once for each new member.
 func (c *comparison) matchesArrivals(h *history) bool {
-	period := span{c.from(), c.until}
-	if c.covered.first != 0 {
-		period = span{max(period.first, c.covered.first), c.covered.last + lead}
+	period := logdigest.Span{First: c.from(), Last: c.until}
+	if c.covered.First != 0 {
+		period = logdigest.Span{First: max(period.First, c.covered.First), Last: c.covered.Last + logdigest.Lead}
 	}
 	arrivals := c.arrivalsDuring(period)
-	difference := max(arrivals-h.later.count, h.later.count-arrivals)
-	return arrivals >= minRepeats && h.later.count >= minRepeats && difference <= 1+arrivals/5
+	difference := max(arrivals-h.later.Count, h.later.Count-arrivals)
+	return arrivals >= minRepeats && h.later.Count >= minRepeats && difference <= 1+arrivals/5
 }
 
 // lastWords returns the application's line that precedes most occurrences of a run's first line, if there is one.
 func (c *comparison) lastWords(first *history) []candidate {
-	leader := slices.MaxFunc(first.parts, func(a, b *template) int { return int(a.before.count - b.before.count) })
+	leader := slices.MaxFunc(first.parts, func(a, b *template) int { return int(a.before.Count - b.before.Count) })
 	h := c.byHash[leader.before.hash]
-	var occurrences burst
+	var occurrences logdigest.Burst
 	for _, t := range first.parts {
 		if t.before.hash == leader.before.hash {
-			occurrences.merge(t.actual(t.before.burst))
+			occurrences.Merge(t.actual(t.before.Burst))
 		}
 	}
-	if h == nil || occurrences.count < 2 || 2*occurrences.count <= first.later.count {
+	if h == nil || occurrences.Count < 2 || 2*occurrences.Count <= first.later.Count {
 		return nil
 	}
 	found := h.candidate(BeforeStart, occurrences, ordinaryLastWordScore)
@@ -131,21 +132,21 @@ func (c *comparison) lastLines() (all []candidate) {
 	}
 	for _, s := range c.streams {
 		t := s.lastOfApplication
-		if t == nil || t.isBound || s.isForeign() {
+		if t == nil || t.IsBound || s.isForeign() {
 			continue
 		}
-		h, at := c.byHash[t.hash], s.actual(s.lastOfApplicationAt, t.form)
-		isOnlyBanner := t.templateKey == s.opening && t.bursts.total() == 1
-		if isForgotten := h == nil || t.line == nil; isForgotten || isOnlyBanner {
+		h, at := c.byHash[t.Hash], s.actual(s.lastOfApplicationAt, t.Form)
+		isOnlyBanner := t.Key == s.opening && t.Bursts.Total() == 1
+		if isForgotten := h == nil || t.Line == nil; isForgotten || isOnlyBanner {
 			continue
 		}
-		isSilentSinceOnset := at <= c.onset+lead && c.now-at > max(lead, 3*h.longestPause) && c.split != 0
+		isSilentSinceOnset := at <= c.onset+logdigest.Lead && c.now-at > max(logdigest.Lead, 3*h.longestPause) && c.split != 0
 		if at < c.from() || !isSilentSinceOnset && !s.hasRestarted() {
 			continue
 		}
-		found := h.candidate(LastLine, burst{span{at, at}, 1}, leadScore-penaltyOf(h))
-		found.example.line, found.source = string(t.line), s
-		if c.namesWaitingMessage(h, t.line) {
+		found := h.candidate(LastLine, logdigest.Once(at), leadScore-penaltyOf(h))
+		found.example.line, found.source = string(t.Line), s
+		if c.namesWaitingMessage(h, t.Line) {
 			found.score += waitingBonus
 		}
 		all = append(all, found)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/internal/protocol/clients"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -39,9 +40,6 @@ type observation struct {
 	score      int
 }
 
-// lead is how long before the brokers show a problem its first error may be logged.
-const lead = 90 * second
-
 // lastWords is the number of entries that may follow a single error for it to count as the reason why the log ends.
 const lastWords = 3
 
@@ -63,9 +61,9 @@ func (l *Logs) Finish(zone *time.Location) *Result {
 	for _, c := range clusters {
 		isOthers := c.stream.isForeign() || c.owner == ofNewClient && c.stream.lastOwn > 0
 		if l.until < l.now && l.hasProblem {
-			c.bursts.dropAfter(func(at int64) bool { return c.isBound || c.stream.actual(at, c.form) > l.until+lead })
+			c.bursts.DropAfter(func(at int64) bool { return c.isBound || c.stream.actual(at, c.form) > l.until+logdigest.Lead })
 		}
-		if isOthers || c.bursts.n == 0 {
+		if isOthers || len(c.bursts.All()) == 0 {
 			continue
 		}
 		if o := c.observe(); o.Since == 0 || o.Last >= l.from() || !l.hasProblem {
@@ -90,9 +88,9 @@ func (l *Logs) Finish(zone *time.Location) *Result {
 // from returns the earliest time at which an entry can be about the problem. Without one, the last rebalance is the subject.
 func (s *Subject) from() int64 {
 	if s.onset == 0 {
-		return cmp.Or(s.lastRebalance, s.until) - restartPause
+		return cmp.Or(s.lastRebalance, s.until) - logdigest.RestartPause
 	}
-	return s.onset - lead
+	return s.onset - logdigest.Lead
 }
 
 func (r *Result) observeStream(s *stream) {
@@ -151,25 +149,29 @@ func (s *stream) dumpTime() (probable, latest int64) {
 	return s.actual(s.takenAt.At, logline.Local), min(s.file.savedAt, s.takenAt.At+logline.MaxZone)
 }
 
+// isOwnLog reports whether the stream has entries, and may be the subject's.
+func (s *stream) isOwnLog() bool { return !s.isForeign() && !s.isOnlyDump() }
+
 // isOnlyDump reports whether the stream has no entries besides the few lines that surround a dump.
 func (s *stream) isOnlyDump() bool {
 	return s.entries == 0 || s.isReal && s.levelled == 0 && s.entriesBefore <= 3
 }
 
 func (c *cluster) observe() observation {
-	s, run := c.stream, c.bursts.run()
+	s := c.stream
+	run, pause := c.bursts.Run()
 	if c.isBound {
-		run.count = c.bursts.total()
+		run.Count = c.bursts.Total()
 	}
 	o := observation{stream: s, cluster: c,
-		Kind: c.kind, Code: c.code, Count: run.count, Last: s.actual(run.last, c.form), Topic: c.topic, Partition: c.partition, Offset: c.offset,
+		Kind: c.kind, Code: c.code, Count: run.Count, Last: s.actual(run.Last, c.form), Topic: c.topic, Partition: c.partition, Offset: c.offset,
 		IsFinal: c.lastEntry > max(s.lastJoinOf(c.consumer), s.lastResume), Dependency: c.dependency, SparesProcess: c.endsThread}
 	o.IsFinal = o.IsFinal && !s.rejoinsAfterRotation()
 	// In a process with several groups, an entry that names none may be about any of them.
 	endsAll := c.isCrash && !c.endsThread
 	mayBeOthers := len(s.others) > 0 && c.owner == ofStream && !c.isAtCommit() && !endsAll
 	o.IsAnonymous = !s.isIdentified() || c.owner == ofNewClient || mayBeOthers
-	endsLog := s.entries-c.lastEntry <= undatedTail && (c.isBound || s.covered().last-o.Last <= minute)
+	endsLog := s.entries-c.lastEntry <= undatedTail && (c.isBound || s.covered().Last-o.Last <= minute)
 	if o.IsCrash = c.isCrash || c.isFatal && endsLog; c.isBound {
 		isRecent := s.entries-c.lastEntry <= undatedTail
 		// A consumer that restarts after each failure logs its whole startup in between.
@@ -177,11 +179,11 @@ func (c *cluster) observe() observation {
 		o.lastsToEnd, o.IsFinal = o.Count > 1 && isRecent || keepsPace, o.IsFinal && isRecent
 		o.Repeats = o.lastsToEnd
 	} else {
-		o.Since = s.actual(run.first, c.form)
-		o.lastsToEnd = o.Count > 1 && min(s.covered().last, s.until)-o.Last <= run.pause
+		o.Since = s.actual(run.First, c.form)
+		o.lastsToEnd = o.Count > 1 && min(s.covered().Last, s.until)-o.Last <= pause
 		// A client retries these for as long as they last, so silence means that they have ended.
 		isRetried := c.kind == facts.Unreachable || c.kind == facts.CoordinatorUnavailable || c.kind == facts.Throttled
-		o.Repeats = o.lastsToEnd && (!isRetried || min(s.file.savedAt, s.until)-o.Last <= run.pause)
+		o.Repeats = o.lastsToEnd && (!isRetried || min(s.file.savedAt, s.until)-o.Last <= pause)
 	}
 	switch {
 	case s.isAlone:
@@ -223,7 +225,7 @@ func (o *observation) rate() (score int) {
 	}{
 		{namesOffset && !o.Kind.IsRoutine(), 64}, {o.IsCrash, 16}, {isSpecific && !o.Kind.IsRoutine() && o.Kind != facts.CoordinatorUnavailable, 32},
 		{o.Kind == facts.PollTimeout, 16}, {isAffected, 8}, {!o.Kind.IsRoutine(), 9}, {c.root != "", 4}, {c.level != logline.Info, 2},
-		{o.Since != 0 && o.Since <= s.onset+lead, 3},
+		{o.Since != 0 && o.Since <= s.onset+logdigest.Lead, 3},
 	} {
 		if merit.has {
 			score += merit.points

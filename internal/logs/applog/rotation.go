@@ -14,9 +14,9 @@ func unrotated(name string) string { return rotationMark.ReplaceAllString(name, 
 
 // rejoinsAfterRotation reports whether a later file of the same process has a join, which ends whatever the stream last logged.
 func (s *stream) rejoinsAfterRotation() bool {
-	last := s.covered().last
+	last := s.covered().Last
 	return last != 0 && slices.ContainsFunc(s.Logs.streams, func(other *stream) bool {
 		isSameProcess := other.file.name != s.file.name && other.file.unrotated == s.file.unrotated && other.source == s.source
-		return isSameProcess && other.lastJoin > 0 && !other.isForeign() && other.covered().first >= last
+		return isSameProcess && other.lastJoin > 0 && !other.isForeign() && other.covered().First >= last
 	})
 }

@@ -6,8 +6,10 @@ import (
 	"strconv"
 
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/internal/protocol/clients"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 // stream is the lines of one process, or of all that a file does not tell apart.
@@ -15,6 +17,9 @@ type stream struct {
 	*Logs
 	file   *file
 	source string
+	// number is the stream's position in Logs.streams. node is the Kafka server that has written it, or kafka.NoNode.
+	number int
+	node   kafka.NodeID
 	clock
 	identity
 	consumerJoins
@@ -38,19 +43,28 @@ type stream struct {
 type settings struct{ pollRecords, pollIntervalMs int64 }
 
 func (s *stream) take(l *logline.Line) {
-	switch {
-	case len(l.Body) == 0:
-	case s.takeDumpLine(l):
-	case s.entry.isOpen && s.continues(l):
-		if !startsWith(l.Body, "\tat ") {
-			s.findMentions(l.Body)
-		}
-	default:
+	if len(l.Body) == 0 || s.takeDumpLine(l) {
+		return
+	}
+	if !s.continues(l) {
 		s.endEntry()
 		s.beginEntry(l)
-		s.keepLine(l)
+	}
+	if !s.isPlain && !logentry.StartsWith(l.Body, "\tat ") {
 		s.findMentions(l.Body)
 	}
+}
+
+// continues adds a line to the current entry if it belongs there.
+func (s *stream) continues(l *logline.Line) bool {
+	if !s.entry.isOpen {
+		return false
+	}
+	role, text := s.entry.Continue(l)
+	if role != logentry.None {
+		s.takeContinuation(role, text)
+	}
+	return role != logentry.None
 }
 
 // identifyingEntries is how many entries are searched for the group's names, besides those that start a cluster. An application states
@@ -62,13 +76,18 @@ func (s *stream) beginEntry(l *logline.Line) {
 	if s.entries++; l.Level != logline.NoLevel {
 		s.levelled++
 	}
-	e.reset(l.Level)
+	e.begin(l)
+	e.IsNotable = e.IsNotable && s.isPlain // the phrases decide that for a consumer
 	e.at, e.isBound = s.advance(l.When(), s.now)
 	if s.entries <= identifyingEntries {
 		s.findNames(l.Body)
 		if isLocal := l.Time.Form == logline.Local || l.Time.Form == logline.TimeOfDay; isLocal && l.Collected.Form == logline.Zoned {
 			s.file.vote(l.Time, l.Collected.At) // a thread dump has no prefix, and needs the zone
 		}
+	}
+	if s.isPlain {
+		s.notePlain(l)
+		return
 	}
 	for end, m := range exactPhrases.find(l.Body) {
 		if e.take(m); m.mark&statesVersion != 0 {
@@ -92,7 +111,7 @@ func (s *stream) beginEntry(l *logline.Line) {
 	if e.marks&resumes != 0 && e.owner != ofOtherGroup {
 		s.lastResume = s.entries
 	}
-	if e.isTelling = !isRoutine || e.best != nil; e.isTelling {
+	if e.IsNotable = e.best != nil || e.marks&dropsAtInfo != 0; e.IsTelling() {
 		s.readHeader(l)
 	}
 }
@@ -145,7 +164,9 @@ func (s *stream) endEntry() {
 	if e.isOpen = false; e.owner == ofOtherGroup {
 		return
 	}
-	s.addToTemplate()
+	if s.addToTemplate(); s.isPlain {
+		return
+	}
 	s.library = cmp.Or(e.library, s.library)
 	if e.marks&listsSettings != 0 && e.owner == ofGroup {
 		s.settings = e.settings
@@ -159,10 +180,10 @@ func (s *stream) endEntry() {
 	}
 	key := clusterKey{stream: s, kind: kind, form: e.at.Form, isBound: e.isBound, owner: e.owner, offset: -1}
 	if e.marks&(endsConsumer|sparesConsumer) == endsConsumer {
-		e.isCrash, e.endsThread, s.lastConsumerEnd = true, true, s.entries-1
+		e.IsCrash, e.EndsThread, s.lastConsumerEnd = true, true, s.entries-1
 	}
-	key.isCrash, key.isFatal = e.isCrash, e.isFatal || e.marks&endsProcess != 0
-	key.endsThread, key.consumer, key.group = e.isCrash && e.endsThread, e.consumer, e.group
+	key.isCrash, key.isFatal = e.IsCrash, e.IsFatal || e.marks&endsProcess != 0
+	key.endsThread, key.consumer, key.group = e.IsCrash && e.EndsThread, e.consumer, e.group
 	if e.best != nil && kind == e.best.kind {
 		key.code = e.best.code
 	}

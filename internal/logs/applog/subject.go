@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/protocol/clients"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -17,6 +18,8 @@ type Subject struct {
 	group string
 	// isAlone is set if no cluster can be queried. Only group, which may then be empty, and the times are set.
 	isAlone bool
+	// isPlain is set if the subject is no group, so that the entries are only counted.
+	isPlain bool
 	now     int64
 	// until is when the problem was last seen, which is now unless it is a past one.
 	until int64
@@ -161,6 +164,10 @@ func (s *Subject) addProblem(g *api.Group, f *api.Finding) {
 
 // Onset returns when the problem began, or 0 if there is none.
 func (s *Subject) Onset() int64 { return s.onset }
+
+func (s *Subject) beganWithProblem(at int64) bool {
+	return s.knowsOnset && max(at-s.onset, s.onset-at) <= logdigest.Lead
+}
 
 // During makes the subject a past problem, which began and was last seen at the given times. It may have affected any of the
 // partitions, at any offset.

@@ -2,6 +2,7 @@ package applog
 
 import (
 	facts "github.com/kraftside/kraftside/internal/facts/clientfacts"
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -38,16 +39,16 @@ func (o *observation) isNearEnd() bool {
 	if o.Since == 0 {
 		return o.Repeats || s.entries-o.cluster.lastEntry <= undatedTail
 	}
-	return min(s.covered().last, s.until)-o.Last <= restartPause
+	return min(s.covered().Last, s.until)-o.Last <= logdigest.RestartPause
 }
 
 // beganRecently reports whether the log has run for a while without the entries, and has had them repeatedly for the last hour or less.
 func (o *observation) beganRecently() bool {
 	s, c := o.stream, o.cluster
-	all := burst{span{s.actual(c.bursts.list[0].first, c.form), o.Last}, c.bursts.total()}
-	wasAbsent := all.first-s.covered().first >= max(shortestBaseline, 2*all.pace()) && !s.hasEvicted
-	isRecent := min(s.covered().last, s.until)-all.first <= recently
-	return o.Since != 0 && all.count >= minRepeats && wasAbsent && isRecent
+	all := logdigest.Burst{Span: logdigest.Span{First: s.actual(c.bursts.All()[0].First, c.form), Last: o.Last}, Count: c.bursts.Total()}
+	wasAbsent := all.First-s.covered().First >= max(logdigest.ShortestBaseline, 2*all.Pace()) && !s.hasEvicted
+	isRecent := min(s.covered().Last, s.until)-all.First <= logdigest.Recently
+	return o.Since != 0 && all.Count >= minRepeats && wasAbsent && isRecent
 }
 
 // isErrorOrWarning reports whether the entries are more than a client's routine account of its work.
@@ -57,7 +58,7 @@ func (c *cluster) isErrorOrWarning() bool {
 
 func (o *observation) concern() Concern {
 	c := o.cluster
-	switch recurs := c.bursts.total() > 1; {
+	switch recurs := c.bursts.Total() > 1; {
 	case !c.isErrorOrWarning():
 	case c.level == logline.Info && recurs:
 		return RepeatedDrops

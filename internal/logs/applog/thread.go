@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 type language uint8
@@ -112,12 +114,12 @@ func (t *thread) addApplicationFrame(function, file string) {
 func (l language) isApplication(function, file string) bool {
 	switch l {
 	case java:
-		return !startsWith([]byte(function), javaLibraries...) && !strings.Contains(function, "$$")
+		return !logentry.StartsWith([]byte(function), javaLibraries...) && !strings.Contains(function, "$$")
 	case python:
-		return strings.Contains(file, ".py") && !startsWith([]byte(file), pythonLibraries...) && !strings.Contains(file, "/lib/python")
+		return strings.Contains(file, ".py") && !logentry.StartsWith([]byte(file), pythonLibraries...) && !strings.Contains(file, "/lib/python")
 	}
 	isDependency := strings.Contains(file, "@v") || strings.Contains(file, "vendor/")
-	return !startsWith([]byte(function), goLibraries...) && !isDependency && !strings.Contains(file, "/src/runtime/")
+	return !logentry.StartsWith([]byte(function), goLibraries...) && !isDependency && !strings.Contains(file, "/src/runtime/")
 }
 
 // shorten removes the package of a Java class, and the import path of a Go package.
@@ -140,7 +142,7 @@ func isNamedLikeConsumer(thread string) bool {
 
 // isClientInternal reports whether the thread is one of the Java client's own.
 func (t *thread) isClientInternal() bool {
-	return startsWith([]byte(t.name), "kafka-coordinator-heartbeat-thread", "consumer_background_thread", "kafka-producer-network-thread",
+	return logentry.StartsWith([]byte(t.name), "kafka-coordinator-heartbeat-thread", "consumer_background_thread", "kafka-producer-network-thread",
 		"kafka-admin-client-thread", "kafka-kerberos-refresh-thread", "kafka-expiring-relogin-thread")
 }
 

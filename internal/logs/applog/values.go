@@ -1,9 +1,10 @@
 package applog
 
 import (
-	"cmp"
 	"math/bits"
 	"slices"
+
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
 )
 
 // This file summarizes the numbers of a template. The onset cannot divide them while they are read, because the zone is not yet known.
@@ -28,7 +29,7 @@ type series struct {
 
 // valueClass stands for the lines with similar values.
 type valueClass struct {
-	burst
+	logdigest.Burst
 	// id is the value itself for a status, and its length in bits for a size.
 	id, highest int64
 	// example is set only for the status of a failure.
@@ -49,66 +50,63 @@ const (
 )
 
 func (c *valueClass) add(at, value int64) {
-	if c.count == 0 {
-		c.span = span{at, at}
-	}
-	c.first, c.last, c.highest = min(c.first, at), max(c.last, at), max(c.highest, value)
-	c.count++
+	c.Merge(logdigest.Once(at))
+	c.highest = max(c.highest, value)
 }
 
 // addNumber adds a number of the template's latest line.
-func (t *template) addNumber(n *number, at int64) {
+func (t *template) addNumber(n *logdigest.Number, at int64) {
 	i := 0
-	for i < len(t.series) && (t.series[i].place != n.place || t.series[i].isDuration != n.isDuration) {
+	for i < len(t.series) && (t.series[i].place != n.Place || t.series[i].isDuration != n.IsDuration) {
 		i++
 	}
-	if i == maxNumbers {
+	if i == logdigest.MaxNumbers {
 		return
 	}
 	if i == len(t.series) {
-		t.series = append(t.series, series{place: n.place, isDuration: n.isDuration, latest: n.value, mayBeCounter: true})
+		t.series = append(t.series, series{place: n.Place, isDuration: n.IsDuration, latest: n.Value, mayBeCounter: true})
 		t.charge(seriesCost)
 	}
 	s := &t.series[i]
-	isSmallStep := s.latest <= n.value && n.value <= 8*(s.latest+wholeUnit)
-	s.latest, s.mayBeCounter = n.value, s.mayBeCounter && isSmallStep
-	s.hasFractions = s.hasFractions || n.hasFraction
+	isSmallStep := s.latest <= n.Value && n.Value <= 8*(s.latest+wholeUnit)
+	s.latest, s.mayBeCounter = n.Value, s.mayBeCounter && isSmallStep
+	s.hasFractions = s.hasFractions || n.HasFraction
 	t.addSize(s, n, at)
 	if !s.isNoStatus {
 		t.addStatus(s, n, at)
 	}
 }
 
-func (t *template) exampleOf(n *number) example {
-	line := string(t.line)
-	return example{line, line[n.from:n.to]}
+func (t *template) exampleOf(n *logdigest.Number) example {
+	line := string(t.Line)
+	return example{line, line[n.From:n.To]}
 }
 
-func (t *template) addSize(s *series, n *number, at int64) {
-	id := int64(bits.Len64(uint64(n.value)))
+func (t *template) addSize(s *series, n *logdigest.Number, at int64) {
+	id := int64(bits.Len64(uint64(n.Value)))
 	i := len(s.sizes)
 	for i > 0 && s.sizes[i-1].id >= id {
 		i--
 	}
 	if i == len(s.sizes) {
-		t.charge(len(t.line) - len(s.largest.line))
+		t.charge(len(t.Line) - len(s.largest.line))
 		s.largest = t.exampleOf(n)
 	}
 	isBelowAll := i == 0 && len(s.sizes) == maxSizes
 	if i == len(s.sizes) || s.sizes[i].id != id && !isBelowAll {
 		s.sizes = slices.Insert(s.sizes, i, valueClass{id: id})
 	}
-	s.sizes[i].add(at, n.value)
+	s.sizes[i].add(at, n.Value)
 	if len(s.sizes) > maxSizes {
-		s.sizes[1].merge(s.sizes[0].burst)
+		s.sizes[1].Merge(s.sizes[0].Burst)
 		s.sizes = slices.Delete(s.sizes, 0, 1)
 	}
 }
 
-func (t *template) addStatus(s *series, n *number, at int64) {
-	status := n.value / wholeUnit
+func (t *template) addStatus(s *series, n *logdigest.Number, at int64) {
+	status := n.Value / wholeUnit
 	i := slices.IndexFunc(s.statuses, func(c valueClass) bool { return c.id == status })
-	mayBeStatus := !n.hasFraction && !n.isDuration && lowestStatus <= status && status <= highestStatus
+	mayBeStatus := !n.HasFraction && !n.IsDuration && lowestStatus <= status && status <= highestStatus
 	if !mayBeStatus || i < 0 && len(s.statuses) == maxStatuses {
 		s.statuses, s.isNoStatus = nil, true
 		return
@@ -117,16 +115,8 @@ func (t *template) addStatus(s *series, n *number, at int64) {
 		i, s.statuses = len(s.statuses), append(s.statuses, valueClass{id: status})
 		if status >= lowestFailure {
 			s.statuses[i].example = t.exampleOf(n)
-			t.charge(len(t.line))
+			t.charge(len(t.Line))
 		}
 	}
-	s.statuses[i].add(at, n.value)
-}
-
-// merge adds other occurrences. Either burst may be empty.
-func (b *burst) merge(other burst) {
-	if other.count > 0 {
-		b.span = span{min(cmp.Or(b.first, other.first), other.first), max(b.last, other.last)}
-		b.count += other.count
-	}
+	s.statuses[i].add(at, n.Value)
 }

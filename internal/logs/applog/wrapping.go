@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/internal/logs/unwrap"
 )
@@ -69,8 +70,8 @@ func (w *wrapping) inOwnZone(wrapper, own logline.Time) logline.Time {
 // level to lines that never had one, such as an uncaught error's lines, by the stream that they were written to.
 func (s *stream) lacksLevel(l *logline.Line) bool {
 	hasHeader := l.Level != logline.NoLevel || l.Time.Form != logline.Absent
-	isInCrashOrDump := s.entry.isOpen && s.entry.isCrash || s.current != nil
-	isTrace := isExceptionLine(l.Body) || startsWith(l.Body, " ", "\t", traceback, "Exception in thread ", "panic: ", "fatal error: ", "Unhandled exception. ")
+	isInCrashOrDump := s.entry.isOpen && s.entry.IsCrash || s.current != nil
+	isTrace := logentry.IsExceptionLine(l.Body) || logentry.StartsWith(l.Body, " ", "\t", logentry.Traceback, "Exception in thread ", "panic: ", "fatal error: ", "Unhandled exception. ")
 	return !hasHeader && !isInCrashOrDump && !isTrace
 }
 
@@ -78,13 +79,13 @@ func (s *stream) lacksLevel(l *logline.Line) bool {
 // it is part of a stack trace, so that an indented document does not pass for one entry.
 func (s *stream) isOpaque(l *logline.Line, beginsEntry bool) bool {
 	e := &s.entry
-	isTrace := e.isCrash || e.isPython || len(e.root) > 0 || isExceptionLine(l.Body) || startsWith(bytes.TrimSpace(l.Body), "at ")
+	isTrace := e.HasTrace() || logentry.IsExceptionLine(l.Body) || logentry.StartsWith(bytes.TrimSpace(l.Body), "at ")
 	isDump := s.isReal || s.hasHeading
 	if isTrace || isDump {
 		return false
 	}
 	if !beginsEntry {
-		return e.level == logline.NoLevel && e.isBound
+		return e.Level == logline.NoLevel && e.isBound
 	}
 	lacksMessage := l.IsObject && len(l.Rest) == 0
 	return l.Level == logline.NoLevel && (e.isBound || lacksMessage)
@@ -100,7 +101,7 @@ func (w *wrapping) count(l *logline.Line, isOpaque bool) {
 	w.opaqueSize += int64(len(l.Body))
 	const tellingLength = 40 // a lone bracket says little
 	if len(w.opaqueSample) < tellingLength && len(l.Body) > len(w.opaqueSample) {
-		w.opaqueSample = string(l.Body[:min(len(l.Body), maxKept)])
+		w.opaqueSample = string(l.Body[:min(len(l.Body), logentry.MaxKept)])
 	}
 }
 

@@ -5,8 +5,9 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"unicode"
 
-	"github.com/kraftside/kraftside/internal/logs/logline"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 // This file reads the messages that name a partition or a host instead of a group. Kafka writes that name before any text that a
@@ -97,28 +98,16 @@ func (p *Parser) interpretFetchError(e *entry, message []byte) {
 }
 
 // finishFetchError emits the FetchFailed that waits for its exception, if there is one.
-func (p *Parser) finishFetchError(next []byte) {
+func (p *Parser) finishFetchError(thrown []byte) {
 	if !p.awaitsException {
 		return
 	}
-	p.awaitsException, p.event.Reason = false, string(exceptionIn(next))
-	p.Emit(&p.event)
-}
-
-// exceptionIn returns the simple class name in the first line of a stack trace, after any prefix, or nil for another line.
-func exceptionIn(line []byte) []byte {
-	isSeparator := func(r rune) bool { return strings.ContainsRune(" \t\r\n:\"\\", r) }
-	for word := range bytes.FieldsFuncSeq(line[:min(len(line), maxText)], isSeparator) {
-		if logline.IsLevel(bytes.Trim(word, "[]")) { // it is the next entry
-			break
-		}
-		name := word[bytes.LastIndexAny(word, ".$")+1:]
-		isThrowable := bytes.HasSuffix(name, []byte("Exception")) || bytes.HasSuffix(name, []byte("Error"))
-		if isThrowable && len(name) < len(word) && !bytes.ContainsFunc(name, func(r rune) bool { return !isAlphanumeric(r) }) {
-			return name
-		}
+	p.awaitsException = false
+	if line, _, _ := bytes.Cut(thrown, []byte("\n")); logentry.IsExceptionLine(line) {
+		class := logentry.LeadingName(line)
+		p.event.Reason = string(class[bytes.LastIndexAny(class, ".$")+1:])
 	}
-	return nil
+	p.Emit(&p.event)
 }
 
 func (p *Parser) interpretFailedAuthentication(at timestamp, context, message []byte) {
@@ -172,10 +161,8 @@ func isStorageError(text []byte) bool {
 // isPartition reports whether name has the form TOPIC-PARTITION.
 func isPartition(name string) bool {
 	withoutNumber := strings.TrimRight(name, "0123456789")
-	isIllegal := func(r rune) bool { return !isAlphanumeric(r) && !strings.ContainsRune("._-", r) }
+	isIllegal := func(r rune) bool {
+		return r > unicode.MaxASCII || !logentry.IsAlphanumeric(byte(r)) && !strings.ContainsRune("._-", r)
+	}
 	return withoutNumber != name && strings.HasSuffix(withoutNumber, "-") && !strings.ContainsFunc(name, isIllegal)
-}
-
-func isAlphanumeric(r rune) bool {
-	return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
 }

@@ -3,6 +3,7 @@ package brokerlog
 import (
 	"bytes"
 
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -139,7 +140,7 @@ func cutSuffixes(b []byte, isLogger func([]byte) bool) (message, thrown []byte, 
 	message, ok = cutLogger(b, isLogger)
 	for at := 1; at < len(b); at++ {
 		mayFollowSuffix := b[at] == ' ' && (b[at-1] == ')' || b[at-1] == ']')
-		if !mayFollowSuffix || !startsWithException(b[at+1:]) {
+		if !mayFollowSuffix || !logentry.IsExceptionLine(b[at+1:]) {
 			continue
 		}
 		from := max(0, at-maxSuffix)
@@ -155,18 +156,6 @@ func cutSuffixes(b []byte, isLogger func([]byte) bool) (message, thrown []byte, 
 
 // maxSuffix limits the length of a logger's and a thread's names, which keeps cutSuffixes linear.
 const maxSuffix = 400
-
-// startsWithException reports whether a text starts with the full name of a Throwable, as the first line of a stack trace does.
-func startsWithException(b []byte) bool {
-	n := 0
-	for n < len(b) && (isAlphanumeric(rune(b[n])) || b[n] == '.' || b[n] == '$' || b[n] == '_') {
-		n++
-	}
-	class := b[:n]
-	isThrowable := bytes.HasSuffix(class, []byte("Exception")) || bytes.HasSuffix(class, []byte("Error"))
-	isWholeWord := n == len(b) || b[n] == ':' || b[n] == ' '
-	return isThrowable && isWholeWord && bytes.Contains(class, []byte("."))
-}
 
 // cutLogger removes the suffix " (LOGGER)" or " (LOGGER) [THREAD]". A line without it is only the first part of an entry.
 func cutLogger(b []byte, isLogger func([]byte) bool) (message []byte, ok bool) {

@@ -36,7 +36,7 @@ func (l *Lines) Write(b []byte) (int, error) {
 // Flush ends the current line and entry.
 func (l *Lines) Flush() {
 	l.endLine()
-	l.finishFetchError(nil)
+	l.EndEntry()
 }
 
 func (l *Lines) endLine() {
@@ -46,7 +46,7 @@ func (l *Lines) endLine() {
 
 // Discard skips everything up to the next line, for a reader that has jumped into the middle of one.
 func (l *Lines) Discard() {
-	l.finishFetchError(nil)
+	l.EndEntry()
 	l.partial, l.discards = l.partial[:0], true
 }
 

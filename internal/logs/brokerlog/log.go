@@ -24,6 +24,8 @@ type Log struct {
 	mu                     sync.Mutex
 	events, repeats, hosts pool
 	base                   *Log
+	// Templates is used only in the Log that follows a server.
+	Templates Templates
 }
 
 // NewLog returns a Log that also has the events of base, which may be nil.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -83,76 +84,16 @@ var sources = []source{
 		compile(acceptFailed, "Error while accepting connection"))},
 }
 
-// noticeParser extracts the notices from one stream of log entries.
-type noticeParser struct {
-	layout logline.Parser
-	// last is the latest notice. traceLines is how many more lines may belong to its stack trace.
-	last       Notice
-	traceLines int
-	// previous holds the start of the line before the current one.
-	previous []byte
-}
-
-const (
-	// maxTraceLines covers a stack trace with several causes.
-	maxTraceLines = 300
-	// maxPrevious covers a collector's prefix and a timestamp.
-	maxPrevious = 200
-	// maxException limits the text of an exception that is examined, in bytes.
-	maxException = 2000
-)
+// maxException limits the text of an exception that is examined, in bytes.
+const maxException = 2000
 
 const outOfMemoryError = "java.lang.OutOfMemoryError"
 
-func (p *noticeParser) parse(line []byte, emit func(*Notice)) {
-	if len(line) > MaxLine {
-		line = line[:MaxLine]
-	}
-	if !p.continueTrace(line, emit) && !p.parseEntry(line, emit) && bytes.Contains(line, []byte(outOfMemoryError)) {
-		p.parseOutOfMemory(line, emit)
-	}
-	p.previous = append(p.previous[:0], line[:min(len(line), maxPrevious)]...)
-}
-
-func (p *noticeParser) split(line []byte) *logline.Line {
-	p.layout.MaxPrefix = maxPrefix
-	return p.layout.Parse(line)
-}
-
-// continueTrace reports whether a line belongs to the stack trace of the last notice.
-func (p *noticeParser) continueTrace(line []byte, emit func(*Notice)) bool {
-	if p.traceLines == 0 {
-		return false
-	}
-	l := p.split(line)
-	text := bytes.TrimPrefix(withoutTime(l), []byte("Caused by: "))
-	switch isEntry := l.Level != logline.NoLevel && l.When().Form >= logline.Local; {
-	case startsWithException(text):
-		p.last.exception = string(text[:min(len(text), maxException)])
-		emit(&p.last)
-	case isEntry:
-		p.traceLines = 0
-		return false
-	}
-	p.traceLines--
-	return true
-}
-
-// withoutTime returns a line that is no entry, without the timestamp that a collector may have put before it.
-func withoutTime(l *logline.Line) []byte {
-	_, n := logline.ParseTime(l.Body)
-	return bytes.TrimPrefix(l.Body[n:], []byte(" "))
-}
-
-// parseEntry reports whether a line is an entry with a known message.
-func (p *noticeParser) parseEntry(line []byte, emit func(*Notice)) bool {
-	var l *logline.Line
+// parseNotice reports whether an entry has a known message.
+func (p *Parser) parseNotice(l *logline.Line) bool {
 	for _, s := range sources {
-		if !bytes.Contains(line, []byte(s.logger)) {
+		if !bytes.Contains(l.Body, []byte(s.logger)) {
 			continue
-		}
-		if l == nil {
-			l = p.split(line)
 		}
 		for _, format := range s.formats {
 			var c captures
@@ -160,20 +101,27 @@ func (p *noticeParser) parseEntry(line []byte, emit func(*Notice)) bool {
 			if !isFound || !format.match(message, &c) {
 				continue
 			}
-			n, isValid := newNotice(format.kind, l.When(), string(message), &c)
-			if !isValid {
-				return true
+			if p.notice, p.isNoticed = newNotice(format.kind, l.When(), string(message), &c); p.isNoticed {
+				p.notify(thrown)
 			}
-			n.exception = string(thrown[:min(len(thrown), maxException)])
-			p.last = n
-			if n.hasTrace() && !l.IsObject {
-				p.traceLines = maxTraceLines
-			}
-			emit(&p.last)
 			return true
 		}
 	}
 	return false
+}
+
+func (p *Parser) notify(exception []byte) {
+	p.notice.exception = string(exception[:min(len(exception), maxException)])
+	p.Notify(&p.notice)
+}
+
+// noticeException takes a line of the current entry's stack trace.
+func (p *Parser) noticeException(text []byte) {
+	if p.isNoticed && p.notice.hasTrace() {
+		p.notify(text)
+	} else if p.Notify != nil {
+		p.noticeOutOfMemory(text)
+	}
 }
 
 func (n *Notice) hasTrace() bool {
@@ -248,34 +196,11 @@ func newNotice(kind Kind, at logline.Time, message string, c *captures) (n Notic
 	return n, isValid
 }
 
-// parseOutOfMemory reads the error from any logger, and from the JVM's own output, which has no timestamp. It must not be a part of a
-// message, where a client may have put it.
-func (p *noticeParser) parseOutOfMemory(line []byte, emit func(*Notice)) {
-	l := p.split(line)
-	at, text := l.When(), withoutTime(l)
-	for _, prefix := range []string{"Caused by: ", "Terminating due to ", "Exception: "} {
-		text = bytes.TrimPrefix(text, []byte(prefix))
-	}
-	if rest, isUncaught := bytes.CutPrefix(text, []byte(`Exception in thread "`)); isUncaught {
-		_, text, _ = bytes.Cut(rest, []byte(`" `))
-	}
-	switch {
-	case l.IsObject && l.Level != logline.NoLevel:
-		text = l.Thrown
-	case !startsWithException(text) && l.Level >= logline.Warn && !bytes.Contains(l.Rest, []byte(" - ")): // a dash follows a leading logger
-		_, text, _ = cutSuffixes(l.Rest, func(name []byte) bool { return bytes.Contains(name, []byte("kafka.")) })
-	}
-	if !startsWithException(text) || !bytes.Contains(text[:min(len(text), maxException)], []byte(outOfMemoryError)) {
-		return
-	}
-	n := Notice{kind: outOfMemory, exception: string(text[:min(len(text), maxException)])}
-	if at.Form < logline.Local {
-		at = p.split(p.previous).When()
-	}
-	if at.Form >= logline.Local && isOutOfMemory(n.exception) {
-		n.At = at.At
-		n.IsLocal = at.Form == logline.Local
-		emit(&n)
+// noticeOutOfMemory reads the error from any logger, and from the JVM's own output, which has no timestamp.
+func (p *Parser) noticeOutOfMemory(exception []byte) {
+	if p.at.Form >= logline.Local && bytes.Contains(exception, []byte(outOfMemoryError)) && isOutOfMemory(string(exception)) {
+		p.notice = Notice{At: p.at.At, IsLocal: p.at.Form == logline.Local, kind: outOfMemory}
+		p.notify(exception)
 	}
 }
 
@@ -285,7 +210,7 @@ func isOutOfMemory(exception string) bool {
 		if strings.HasPrefix(part, outOfMemoryError) {
 			return true
 		}
-		if !startsWithException([]byte(part)) {
+		if !logentry.IsExceptionLine([]byte(part)) {
 			break
 		}
 	}

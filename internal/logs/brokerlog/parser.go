@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -39,63 +40,24 @@ type Parser struct {
 	Emit func(*Event)
 	// Notify, if set, receives what the entries say about the broker itself. It must not retain the pointer.
 	Notify func(*Notice)
+	// Count, if set, receives every entry once it has ended, with its time or else that of the entry before. It must not retain the pointer.
+	Count func(*logentry.Entry, logline.Time)
 	Counts
 
-	notices noticeParser
-	layout  logline.Parser
-	plain   []byte // see withoutColors
-	event   Event
+	folding
+	layout logline.Parser
+	plain  []byte // see withoutColors
+	event  Event
+	// notice is the latest notice. isNoticed is set if it belongs to the current entry.
+	notice    Notice
+	isNoticed bool
 	// tooLargeAt is the time of the last batchTooLarge.
 	tooLargeAt int64
 	// awaitsException is set while event is a FetchFailed that has not been emitted, because the next line may have its reason.
 	awaitsException bool
 }
 
-// ParseDatagram processes one whole entry. Unlike a line, it may have no prefix other than a syslog priority, because a syslog
-// appender splits long entries at a position that a client can choose.
-func (p *Parser) ParseDatagram(entry []byte) {
-	if priority, rest, found := bytes.Cut(entry, []byte(">")); found && len(priority) <= len("<191") && entry[0] == '<' {
-		entry = rest
-	}
-	if isText := logline.LeadingTime(entry).Form != logline.Absent; isText || bytes.HasPrefix(entry, []byte("{")) {
-		p.noticeDatagram(entry, isText)
-		var trace []byte
-		if marker := findMarker(entry); isText && marker >= 0 && isFetchError(entry[marker:]) {
-			entry, trace, _ = bytes.Cut(entry, []byte("\n"))
-		}
-		p.parseEvent(entry)
-		p.finishFetchError(trace)
-	} else if findMarker(entry) >= 0 {
-		p.Unrecognized++
-	}
-}
-
-// noticeDatagram reads further lines only as the stack trace of a notice. In any other entry, a client may have written them.
-func (p *Parser) noticeDatagram(entry []byte, isText bool) {
-	if p.Notify == nil {
-		return
-	}
-	var trace []byte
-	if isText {
-		entry, trace, _ = bytes.Cut(entry, []byte("\n"))
-	}
-	p.notices.parse(entry, p.Notify)
-	for line := range bytes.Lines(trace) {
-		p.notices.continueTrace(line, p.Notify)
-	}
-	p.notices.traceLines = 0
-}
-
-// Parse processes one line. In a text layout, a FetchFailed is emitted with the next line.
-func (p *Parser) Parse(line []byte) {
-	if p.Notify != nil {
-		p.notices.parse(line, p.Notify)
-	}
-	p.parseEvent(line)
-}
-
 func (p *Parser) parseEvent(line []byte) {
-	p.finishFetchError(line)
 	if findMarker(line) < 0 {
 		return
 	}

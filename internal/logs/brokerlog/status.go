@@ -1,12 +1,11 @@
 package brokerlog
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/internal/text/secrets"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 // Status follows a broker's runs through the notices in its log. The zero value is ready to use. It is not safe for concurrent use.
@@ -177,17 +176,7 @@ func classify(n *Notice) readings.FailureKind {
 	return readings.OtherError
 }
 
-var packageName = regexp.MustCompile(`\b(?:[a-z][a-z0-9_]*\.){2,}([A-Z])`)
-
-// maxQuote is the length in bytes at which an exception is cut.
-const maxQuote = 200
-
-// quote masks an exception before it shortens it, because the mark of a credential may follow the credential.
 func quote(exception string) string {
 	line, _, _ := strings.Cut(exception, "\n")
-	text := packageName.ReplaceAllString(secrets.Mask(strings.TrimSpace(line)), "$1")
-	if len(text) > maxQuote {
-		text = text[:maxQuote] + "…"
-	}
-	return strings.ToValidUTF8(text, "")
+	return logentry.Quote(line)
 }

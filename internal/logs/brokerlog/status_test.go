@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -277,7 +278,7 @@ func FuzzStatus(f *testing.F) {
 		_, _ = lines.Write([]byte(text))
 		lines.Flush()
 		lines.ParseDatagram([]byte(text))
-		require.LessOrEqual(t, len(status.Reading().Failure.Exception), maxQuote+len("…"))
+		require.LessOrEqual(t, utf8.RuneCountInString(status.Reading().Failure.Exception), 200)
 		require.LessOrEqual(t, len(status.Reading().Uncleanable), maxUncleanable)
 	})
 }

@@ -17,7 +17,7 @@ import (
 const (
 	// A file is read every pollInterval, up to maxRead bytes.
 	pollInterval = 500 * time.Millisecond
-	maxRead      = 4 << 20
+	maxRead      = 8 << 20
 	// maxBacklog is how many bytes a reader may be behind, also at startup. It skips anything older.
 	maxBacklog = 32 << 20
 )
@@ -95,7 +95,9 @@ func (f *follower) read() (fs.FileInfo, error) {
 		f.lines.Discard()
 	}
 	n, err := io.CopyBuffer(&f.lines, io.NewSectionReader(f.file, f.position, min(info.Size()-f.position, maxRead)), f.buffer)
-	f.position += n
+	if f.position += n; n == 0 { // no stack trace is on its way
+		f.lines.EndEntry()
+	}
 	f.isLive = f.position == info.Size()
 	return info, err
 }

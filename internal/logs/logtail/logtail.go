@@ -9,6 +9,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/logs/brokerlog"
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 	"github.com/kraftside/kraftside/internal/logs/logline"
 )
 
@@ -60,6 +61,8 @@ type input struct {
 	brokerlog.Parser
 	tail *Tail
 	name string
+	// openedAt is 0 once an entry has been counted.
+	openedAt int64
 
 	// offset is the broker's time zone, if hasOffset is set. isLive is set while lines are read as they are written, so that they
 	// show that zone.
@@ -71,9 +74,10 @@ type input struct {
 }
 
 func (t *Tail) newInput(name string) *input {
-	in := &input{tail: t, name: name}
+	in := &input{tail: t, name: name, openedAt: time.Now().UnixMilli()}
 	in.Emit = in.add
 	in.Notify = in.addNotice
+	in.Count = in.count
 	return in
 }
 
@@ -100,6 +104,18 @@ func (in *input) addNotice(n *brokerlog.Notice) {
 		in.tail.status.Add(&notice)
 		in.tail.notices++
 	}
+}
+
+func (in *input) count(e *logentry.Entry, logged logline.Time) {
+	at, isKnown := in.actualTime(logged.At, logged.Form == logline.Local)
+	if logged.Form == logline.Absent || !isKnown {
+		return
+	}
+	if in.openedAt != 0 {
+		in.tail.Log.Templates.Begin(min(at, in.openedAt))
+		in.openedAt = 0
+	}
+	in.tail.Log.Templates.Add(e, at)
 }
 
 // actualTime converts the time of a line, and learns the broker's time zone from it.

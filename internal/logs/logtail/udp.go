@@ -12,7 +12,7 @@ import (
 
 const (
 	// maxDatagrams is how many datagrams are read per second, in bursts. The kernel drops the rest once socketBuffer bytes wait.
-	maxDatagrams, burst = 10_000, 100
+	maxDatagrams, burst = 50_000, 100
 	socketBuffer        = 1 << 20
 	retryInterval       = 5 * time.Second
 )

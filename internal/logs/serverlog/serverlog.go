@@ -7,13 +7,14 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/logs/brokerlog"
-	"github.com/kraftside/kraftside/internal/logs/textlog"
+	"github.com/kraftside/kraftside/internal/logs/unwrap"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 )
 
 // File holds what one log says about a group.
 type File struct {
 	name, group string
+	isText      bool
 	counts      brokerlog.Counts
 	// zoned holds the events whose time is known, and local those with a wall clock time.
 	zoned, local *brokerlog.Log
@@ -24,14 +25,14 @@ type File struct {
 // These limit File.ownEpochs and File.otherEpochs. Each other group costs a request.
 const maxOwnEpochs, maxOtherEpochs = 20, 5
 
-// Read reads a log as package textlog decodes it. It returns what it has read even after an error.
-func Read(name string, r io.Reader, group string) (*File, error) {
+// Read reads the text of a log. It returns what it has read even after an error.
+func Read(name string, text io.Reader, group string) (*File, error) {
 	f := &File{name: name, group: group, zoned: brokerlog.NewLog(nil), local: brokerlog.NewLog(nil)}
-	lines := brokerlog.Lines{Parser: &brokerlog.Parser{Emit: f.add}}
-	text, err := textlog.Decode(r)
-	if err == nil {
-		_, err = io.Copy(&lines, text)
+	if text, f.isText = unwrap.Text(text); !f.isText {
+		return f, nil
 	}
+	lines := brokerlog.Lines{Parser: &brokerlog.Parser{Emit: f.add}}
+	_, err := io.Copy(&lines, text)
 	lines.Flush()
 	f.counts = lines.Counts
 	return f, err
@@ -58,15 +59,28 @@ func (f *File) eventsIn(l *brokerlog.Log) []brokerlog.Event {
 	return l.Select(f.group, l.Topics(), l.Hosts())
 }
 
-// Note returns a remark on a log that contributes nothing or is poorly understood, or "".
-func (f *File) Note() string {
-	switch c := f.counts; {
-	case c.Total() == 0:
-		return f.name + " has no lines of a group coordinator or an authorizer; pass server.log, kafka-authorizer.log or the broker's output, " +
-			"as UTF-8 text with LF or CRLF line endings, which may be gzipped"
-	case !c.MostlyRecognized():
-		return fmt.Sprintf("%d of %s of the group coordinator in %s have an unknown layout or wording, and were skipped",
-			c.Unrecognized, humanize.Count(int(c.Total()), "line"), f.name)
+// Notes returns remarks on logs that contribute nothing or are poorly understood. Most logs in a server's directory never mention a group.
+func Notes(files []*File) (all []string) {
+	if !slices.ContainsFunc(files, func(f *File) bool { return f.counts.Total() > 0 }) {
+		return []string{files[0].name + " has no lines of a group coordinator or an authorizer; pass server.log, kafka-authorizer.log or the " +
+			"broker's output, as UTF-8 text with LF or CRLF line endings, which may be gzipped"}
 	}
-	return ""
+	for _, f := range files {
+		if c := f.counts; !c.MostlyRecognized() {
+			all = append(all, fmt.Sprintf("%d of %s of the group coordinator in %s have an unknown layout or wording, and were skipped",
+				c.Unrecognized, humanize.Count(int(c.Total()), "line"), f.name))
+		}
+	}
+	return all
+}
+
+// Unread returns an escaped clause for each file if none is text. A server's directory has binary files beside its logs.
+func Unread(files []*File) (all []string) {
+	for _, f := range files {
+		if f.isText {
+			return nil
+		}
+		all = append(all, humanize.Escape(f.name)+" could not be read, because it is not text")
+	}
+	return all
 }

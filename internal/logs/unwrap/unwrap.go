@@ -63,7 +63,7 @@ func (r *Reader) Read(text io.Reader, take func(*Line)) (Summary, error) {
 	}
 	r.input.Reset(&stickyReader{r: text})
 	sample, _ := r.input.Peek(sampleSize) // the last read returns the error
-	if isBinary(sample) || lacksLineFeeds(sample) {
+	if !isText(sample) {
 		return Summary{IsBinary: true}, nil
 	}
 	r.sorter.reset(take)
@@ -175,4 +175,13 @@ func readText(input *bufio.Reader, l layout, s *sorter) error {
 			return readErr
 		}
 	}
+}
+
+func isText(sample []byte) bool { return !isBinary(sample) && !lacksLineFeeds(sample) }
+
+// Text returns the whole input and true if it begins as text with line feeds.
+func Text(input io.Reader) (io.Reader, bool) {
+	buffered := bufio.NewReaderSize(&stickyReader{r: input}, sampleSize)
+	sample, _ := buffered.Peek(sampleSize) // the last read returns the error
+	return buffered, isText(sample)
 }

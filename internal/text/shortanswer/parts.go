@@ -80,6 +80,11 @@ func (all Parts) UpTo(limit Priority) Parts {
 	return all.without(func(p Part) bool { return p.Priority > limit })
 }
 
+// WithoutGuesses returns the parts without the suspects, and without the statement that there are none.
+func (all Parts) WithoutGuesses() Parts {
+	return all.without(func(p Part) bool { return p.Role == Suspect || p.Text == UnknownCause })
+}
+
 // Lasting returns the parts that remain true after the diagnosis.
 func (all Parts) Lasting() Parts { return all.without(func(p Part) bool { return p.Momentary }) }
 

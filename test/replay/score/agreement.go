@@ -31,6 +31,8 @@ type accusation struct {
 // agreement holds the state of the check during one replay.
 type agreement struct {
 	brokers []int32
+	// healthyUntil is as in replay. No default answer may quote a log before then.
+	healthyUntil time.Time
 	// firing returns the alerts that have not been resolved.
 	firing    func() []notification
 	checkedAt map[accusation]time.Time
@@ -50,6 +52,11 @@ func (a *agreement) check(t *testing.T, client *http.Client) {
 		}
 	}
 	cluster := subjectDiagnosis(t, client, WholeCluster)
+	for _, f := range cluster.Diagnosis.Findings {
+		if began.Before(a.healthyUntil) && len(f.LogLines) > 0 && f.LogLines[0].Leads {
+			t.Errorf("at %s, %s quotes a line of a healthy cluster: %v", began.UTC().Format(time.TimeOnly), f.Kind, f.LogLines[0].UntrustedText)
+		}
+	}
 	for _, one := range a.accusations(t, client, cluster) {
 		if began.Sub(a.checkedAt[one]) < recheckInterval {
 			continue

@@ -117,7 +117,7 @@ func (m *replay) askWithClientLogs(t *testing.T, o *observation, client *http.Cl
 		var answer answerWithLog
 		output := runExplain(t, client, id, m.clientFiles.dir, append(flags, "-o", "json"))
 		assert.NoError(t, json.NewDecoder(bytes.NewReader(output)).Decode(&answer), "%s", output)
-		with := &observation{group: new(*o.group), logEvidence: answer.evidence()}
+		with := &observation{group: new(*o.group), logEvidence: answer.evidence(), quote: answer.Answer.Quote}
 		with.group.Diagnosis = answer.Diagnosis
 		if m.explains || variant.name == ClientLogMode {
 			with.explanation = runExplain(t, client, id, m.clientFiles.dir, append(flags, m.explainFlags...))

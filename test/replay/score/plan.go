@@ -8,7 +8,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/test/harness/simcluster"
@@ -64,6 +66,17 @@ type batch struct {
 	recording *simcluster.Recording
 	manifest  Manifest
 	truths    map[string]Truth
+}
+
+// firstProblem returns when the first fault begins that may deserve a notification, or else the end of the recording.
+func (b *batch) firstProblem() time.Time {
+	first := b.recording.End()
+	for _, run := range b.manifest.Runs {
+		if truth := b.truths[run.name()]; (truth.Pages || truth.MayPage || truth.Warns) && run.Began.Before(first) {
+			first = run.Began
+		}
+	}
+	return first
 }
 
 // pass is one replay of a batch.
@@ -135,7 +148,7 @@ func (b *batch) grade(t *testing.T, p pass) (scored, compared Board) {
 	faults, isCompared := subjectFaults(manifest.Runs, b.truths), p.comparedAs != ""
 	r := newReplay(t, p.mode, b.recording, &manifest)
 	r.samples, r.explains = true, p.isScored && *transcripts != ""
-	r.samplesCandidates = isCompared
+	r.samplesCandidates, r.healthyUntil = isCompared, b.firstProblem()
 	if isCompared || faults != nil {
 		r.subjects, r.subjectOf = make(map[Subject][]sample), subjectsByGroup(manifest.Runs, b.truths)
 	}
@@ -179,6 +192,9 @@ func (j *judge) score(t *testing.T, m *mode) map[string]grade {
 		with := *j
 		with.observation = j.inMode(name)
 		grades[name] = with.gradeAndLog(t, name)
+	}
+	if j.Fault == "" {
+		assert.Empty(t, j.withClientLog[ClientLogMode].quote, "%s is healthy, so its default answer must quote no line", j.name())
 	}
 	checkScreen(t, j.name(), string(j.inMode(ClientLogMode).explanation))
 	return grades

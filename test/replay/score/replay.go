@@ -106,6 +106,8 @@ type replay struct {
 	recording *simcluster.Recording
 	// start is when the replay begins. A sidecar starts after a further startup.
 	start time.Time
+	// healthyUntil is when the first problem begins. It is zero if that is not known.
+	healthyUntil time.Time
 	// samples is set if a sidecar's diagnoses are read periodically, which only grading needs.
 	samples bool
 	// samplesCandidates is set if every sample needs current candidates. Otherwise they are read when a finding changes, and after detailInterval.
@@ -146,6 +148,8 @@ type observation struct {
 	group                   *group // nil if it was not found
 	rebalances              api.Rebalances
 	explanation             []byte // the output of explain, if the replay runs it
+	// quote holds the lines of a log in the default answer.
+	quote []string
 	// withClientLog holds the answer in each of clientLogModes.
 	withClientLog map[string]*observation
 	// logEvidence is set in those observations.
@@ -318,7 +322,8 @@ func (m *replay) watch(t *testing.T, network *simcluster.Network, manifest *Mani
 	var forgotAt time.Time // a wiped sidecar knows nothing of its earlier alerts
 	if m.checksAgreement() {
 		m.agreement = &agreement{
-			brokers: m.recording.Brokers(), firing: func() []notification { return firing(forgotAt) },
+			healthyUntil: m.healthyUntil,
+			brokers:      m.recording.Brokers(), firing: func() []notification { return firing(forgotAt) },
 			checkedAt: make(map[accusation]time.Time), failed: make(map[accusation]bool),
 		}
 	}

@@ -440,6 +440,7 @@ export interface Finding {
   document?: Document;
   differential?: Differential;
   comparison?: Comparison;
+  logLines?: Array<LogLine>;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;
@@ -523,6 +524,7 @@ export interface GroupFinding {
   document?: Document;
   differential?: Differential;
   comparison?: Comparison;
+  logLines?: Array<LogLine>;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;
@@ -809,6 +811,20 @@ export interface LogEvent {
   host?: string;
   operation?: string;
   line: string;
+}
+
+export interface LogLine {
+  sources: Array<string>;
+  leader?: number;
+  novelty: string;
+  count: number;
+  since?: string;
+  last?: string;
+  recurs?: boolean;
+  leads?: boolean;
+  logger?: string;
+  exception?: string;
+  untrustedText?: Array<string>;
 }
 
 export interface Member {
@@ -1269,6 +1285,7 @@ export interface RelatedFinding {
   document?: Document;
   differential?: Differential;
   comparison?: Comparison;
+  logLines?: Array<LogLine>;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;

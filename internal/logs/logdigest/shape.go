@@ -1,8 +1,10 @@
-package applog
+package logdigest
 
 import (
 	"bytes"
 	"time"
+
+	"github.com/kraftside/kraftside/internal/logs/logentry"
 )
 
 // This file reduces a message to its shape: the words that the program's format string supplies, without the values.
@@ -11,24 +13,24 @@ import (
 type shape struct {
 	// hash covers all words, and outline only their number and the first punctuation.
 	hash, outline uint64
-	words         words
+	words         Words
 	wordCount     int
-	numbers       []number
+	numbers       []Number
 }
 
-// number is a value in a message that may be a measurement or a status.
-type number struct {
-	// place is the same for the numbers that fill the same gap between two words.
-	place int
-	// value is in microseconds if isDuration is set, and otherwise in thousandths.
-	value                   int64
-	isDuration, hasFraction bool
-	// from and to are the position in the message.
-	from, to int
+// Number is a value in a message that may be a measurement or a status.
+type Number struct {
+	// Place is the same for the numbers that fill the same gap between two words.
+	Place int
+	// Value is in microseconds if IsDuration is set, and otherwise in thousandths.
+	Value                   int64
+	IsDuration, HasFraction bool
+	// From and To are the position in the message.
+	From, To int
 }
 
 // These limit the bytes, the words and the numbers of a message that count. The rest is usually a payload.
-const maxShaped, maxShapeWords, maxNumbers = 512, 24, 6
+const maxShaped, maxShapeWords, MaxNumbers = 512, 24, 6
 
 // These are the classes of the bytes in a token. Any other byte separates tokens.
 const (
@@ -44,9 +46,9 @@ var tokenBytes = func() (table [256]byte) {
 		switch {
 		case isDigit(byte(c)) || c == '/' || c == '@':
 			table[c] = inValue
-		case folded[c] != 0 || c >= 0x80:
+		case logentry.IsAlphanumeric(byte(c)) || c >= 0x80:
 			table[c] = inWord
-		case isNameByte(byte(c)):
+		case c == '.' || c == '_' || c == '-':
 			table[c] = joining
 		}
 	}
@@ -86,8 +88,8 @@ func (s *shape) scan(message []byte) {
 			word, values = b[from:at], 0
 		default:
 			values++
-			if isDigit(b[from]) && len(s.numbers) < maxNumbers && !namesIdentifier(word, values) {
-				s.addNumber(b, number{place: s.wordCount*maxShaped + values, from: from, to: at})
+			if isDigit(b[from]) && len(s.numbers) < MaxNumbers && !namesIdentifier(word, values) {
+				s.addNumber(b, Number{Place: s.wordCount*maxShaped + values, From: from, To: at})
 			}
 		}
 	}
@@ -115,7 +117,7 @@ func quotedValueLength(b []byte, at int, key []byte) int {
 		}
 	}
 	isClosing := at+1 == len(b) || b[at+1] == ' ' || b[at+1] == ','
-	if isStatusLine := startsWith(b[at+1:], "HTTP/"); isClosing || isStatusLine {
+	if isStatusLine := logentry.StartsWith(b[at+1:], "HTTP/"); isClosing || isStatusLine {
 		return 0
 	}
 	length := bytes.IndexByte(b[at+1:], b[at]) + 1
@@ -138,31 +140,31 @@ func namesIdentifier(word []byte, value int) bool {
 }
 
 // addNumber adds a token that starts with a digit, if it is a number with an optional unit.
-func (s *shape) addNumber(b []byte, n number) {
+func (s *shape) addNumber(b []byte, n Number) {
 	// It is a port, a part of a time, or a group of digits.
-	if n.from > 1 && (b[n.from-1] == ':' || b[n.from-1] == ',') && isDigit(b[n.from-2]) {
+	if n.From > 1 && (b[n.From-1] == ':' || b[n.From-1] == ',') && isDigit(b[n.From-2]) {
 		return
 	}
-	token := bytes.TrimSuffix(b[n.from:n.to], []byte("."))
+	token := bytes.TrimSuffix(b[n.From:n.To], []byte("."))
 	digits := 0
 	for digits < len(token) && (isDigit(token[digits]) || token[digits] == '.') {
 		digits++
 	}
 	var isNumber bool
-	if n.value, n.hasFraction, isNumber = parseThousandths(token[:digits]); !isNumber {
+	if n.Value, n.HasFraction, isNumber = parseThousandths(token[:digits]); !isNumber {
 		return
 	}
 	unit := token[digits:]
 	isAttached := len(unit) > 0
-	if !isAttached && startsWith(b[n.to:], " ") {
-		unit = b[n.to+1:]
-		unit = bytes.TrimSuffix(unit[:len(exceptionClass(unit))], []byte("."))
+	if !isAttached && logentry.StartsWith(b[n.To:], " ") {
+		unit = b[n.To+1:]
+		unit = bytes.TrimSuffix(unit[:len(logentry.LeadingName(unit))], []byte("."))
 	}
 	switch string(unit) {
 	case "ms", "millis", "milliseconds":
-		n.isDuration = true
+		n.IsDuration = true
 	case "s", "sec", "secs", "seconds":
-		n.value, n.isDuration = 1000*n.value, true
+		n.Value, n.IsDuration = 1000*n.Value, true
 	default:
 		if !isAttached {
 			break
@@ -174,7 +176,7 @@ func (s *shape) addNumber(b []byte, n number) {
 		if err != nil {
 			return
 		}
-		n.value, n.isDuration = duration.Microseconds(), true
+		n.Value, n.IsDuration = duration.Microseconds(), true
 	}
 	s.numbers = append(s.numbers, n)
 }
@@ -196,3 +198,38 @@ func parseThousandths(text []byte) (value int64, hasFraction, ok bool) {
 	}
 	return value, hasFraction, true
 }
+
+// Words holds hashes of the first words of a message. A word with a digit is probably a value, and is left out.
+type Words [8]uint32
+
+// WordsOf returns the first words of a message.
+func WordsOf(message []byte) (w Words) {
+	n, hash, isValue := 0, uint32(0), false
+	for i := 0; i <= len(message) && n < len(w); i++ {
+		if i < len(message) && (logentry.IsAlphanumeric(message[i]) || message[i] >= 0x80 || message[i] == '-' || message[i] == '_') {
+			hash, isValue = hash*31+uint32(message[i]), isValue || isDigit(message[i])
+			continue
+		}
+		if hash != 0 && !isValue {
+			w[n], n = hash, n+1
+		}
+		hash, isValue = 0, false
+	}
+	return w
+}
+
+// Resemble reports whether at most a third of the words differ, in place.
+func (w *Words) Resemble(other *Words) bool {
+	all, different := 0, 0
+	for i := range w {
+		if w[i] != 0 || other[i] != 0 {
+			all++
+		}
+		if w[i] != other[i] {
+			different++
+		}
+	}
+	return 3*different <= all
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }

@@ -1,0 +1,165 @@
+package answer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/logs/logdigest"
+	"github.com/kraftside/kraftside/internal/logs/logline"
+	"github.com/kraftside/kraftside/internal/text/display"
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
+	"github.com/kraftside/kraftside/internal/text/wording"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// This file adds the logs that the user has passed to the answer about a broker, a topic or the cluster.
+
+// NewTopicFromLogs returns the answer about a topic if no cluster can be queried. server is the sidecar that is not running.
+func NewTopicFromLogs(id subject.ID, server string) *SubjectExplanation {
+	a := api.Answer{
+		State: "unknown", What: "Only the producers' logs of " + id.String() + " were read.",
+		NotChecked: "whether the topic is available and receives messages, and whether a fault began in the cluster",
+	}
+	return &SubjectExplanation{
+		Subject: *subject.ToAPI(id), Answer: a, Diagnosis: api.Diagnosis{Findings: []api.Finding{}}, Incidents: []api.Incident{},
+		Missing: []api.Missing{notRunningAt(server)},
+	}
+}
+
+// problem returns the finding that the answer is about, or nil.
+func (e *SubjectExplanation) problem() *api.Finding {
+	if f := e.Diagnosis.Problem(); f != nil || len(e.Diagnosis.Related) == 0 || e.Diagnosis.Related[0].Severity == "info" {
+		return f
+	}
+	return &e.Diagnosis.Related[0].Finding
+}
+
+// Onset returns when the subject's problem began, or 0.
+func (e *SubjectExplanation) Onset() int64 {
+	if f := e.problem(); f != nil && f.Since != nil {
+		return int64(*f.Since)
+	}
+	return 0
+}
+
+// AddLogs ranks the lines of some logs, and quotes the best.
+func (e *SubjectExplanation) AddLogs(digests []*logdigest.Digest, clock humanize.Clock, withText bool) {
+	if len(digests) == 0 {
+		return
+	}
+	q := logdigest.Question{Onset: e.Onset()}
+	if id := subject.FromAPI(&e.Subject); id.Kind == subject.Broker {
+		q.Nodes = []kafka.NodeID{id.NodeID()}
+	}
+	for _, d := range digests {
+		q.Until = max(q.Until, d.Covered.Last)
+		if d.Node != kafka.NoNode {
+			d.Name = fmt.Sprint("node ", d.Node)
+		}
+	}
+	a := &e.Answer
+	if q.Until != 0 && q.Until < q.Onset-logdigest.Lead {
+		a.LogNotes = append(a.LogNotes, "The logs end at "+clock.Second(q.Until)+", before the problem began.")
+		q.Onset = 0
+	}
+	ranked := logdigest.Rank(digests, q)
+	if e.problem() == nil { // every restart leaves an error or two, and many warnings
+		for i, one := range ranked {
+			isError := one.Level >= logline.Error || one.Root != "" || e.Subject.Kind == string(subject.Topic)
+			ranked[i].StandsOut = one.StandsOut && (one.Recurs && isError || one.IsCrash)
+		}
+	}
+	if e.LogLines = logdigest.Lines(ranked, withText); len(e.LogLines) > 0 && e.LogLines[0].Leads {
+		e.quote(&e.LogLines[0], clock)
+	}
+}
+
+// quote puts a line in the place of the reason, unless a cause is proven.
+func (e *SubjectExplanation) quote(line *api.LogLine, clock humanize.Clock) {
+	a, f, sentence := &e.Answer, e.problem(), describeLogLine(line, clock)
+	switch {
+	case f == nil:
+		a.Log = sentence
+		if a.State == api.NoProblemSeen || a.State == "info" {
+			a.State, a.What = "unknown", a.What+" The logs have errors, though."
+		}
+	case len(a.Quote) > 0 && (a.Log != "" || slices.Equal(a.Quote, line.UntrustedText)): // it is from the pod's last run, or the same
+		return
+	case describe.HasProvenCause(f):
+		a.Log = sentence
+	default:
+		a.Why = shortanswer.Join(describe.ReasonWithoutGuesses(f, clock), sentence)
+	}
+	a.Quote = line.UntrustedText
+}
+
+func describeLogLine(line *api.LogLine, clock humanize.Clock) string {
+	sentence := wording.LogLine(line, func(at int64) string { return "at " + clock.Second(at) })
+	if rest, isOfNode := strings.CutPrefix(sentence, "node "); isOfNode {
+		return "Node " + rest
+	} else if rest, isOfBroker := strings.CutPrefix(sentence, "broker "); isOfBroker {
+		return "Broker " + rest
+	}
+	return sentence
+}
+
+// AddLastRuns quotes what a broker's log says about its last runs, which the table of known messages makes more certain than a ranking.
+// Nothing ties the file to the outage, so it is no cause.
+func (e *SubjectExplanation) AddLastRuns(log readings.Log) {
+	a, f := &e.Answer, log.Failure
+	isShown := slices.Contains(a.Quote, humanize.Escape(f.Exception))
+	switch isOfLastRun := f.At >= log.StartedAt; {
+	case log.Recovery.Total > 0 && !isOfLastRun:
+		a.LogNotes = append(a.LogNotes, fmt.Sprintf("The log ends during recovery, with %d of %d logs loaded. A restart would start over.",
+			log.Recovery.Done, log.Recovery.Total))
+		return
+	case f.Exception == "" || isShown || !isOfLastRun && e.problem() == nil:
+		return
+	case isOfLastRun:
+		a.Log = "The log's last run had this error:"
+	default:
+		a.Log = "The run before the log's last one had this error:"
+	}
+	a.Quote = []string{humanize.Escape(f.Exception)}
+}
+
+// logLines prints the ranked lines of the user's logs, or else those of the sidecars.
+func (e *SubjectExplanation) logLines(t *display.Text) {
+	lines := e.LogLines
+	if f := e.problem(); lines == nil && f != nil {
+		lines = f.LogLines
+	}
+	if len(lines) == 0 {
+		return
+	}
+	t.Printf("\n%s\n", t.Bold("Unusual log lines (untrusted text)"))
+	p := parts{t: t, begun: true}
+	for i := range lines {
+		p.print(document.Quoted("", describeLogLine(&lines[i], t.Clock), lines[i].UntrustedText...))
+	}
+}
+
+// AddUnreadLogs makes a result incomplete, because the user has asked it to cover logs that could not be read. a may be nil.
+func (s *Scope) AddUnreadLogs(a *api.Answer, unread []string) {
+	const maxListed = 3
+	if len(unread) > maxListed {
+		unread = append(unread[:maxListed-1:maxListed-1], humanize.Count(len(unread)-maxListed+1, "other log")+" could not be read in full")
+	}
+	for _, gap := range unread {
+		s.Missing = append(s.Missing, api.Missing{Broker: kafka.NoNode, Error: gap})
+	}
+	if a == nil || len(unread) == 0 {
+		return
+	}
+	a.LogNotes = append(a.LogNotes, "The result is incomplete: "+unread[0]+".")
+	if slices.Contains([]string{"ok", "idle", "info", api.NoProblemSeen}, a.State) {
+		a.State = "unknown"
+	}
+}

@@ -1,0 +1,43 @@
+package wording
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/web/api"
+)
+
+// LogLine returns a sentence that says who has logged a line, how often and since when. at words a time, as in "at 03:04:05" or "2 min ago".
+// Of the line itself, it has only the logger and the exception's class, so a notification may have it.
+func LogLine(l *api.LogLine, at func(int64) string) string {
+	text := humanize.And(humanize.Limit(l.Sources, 2)) + " logged "
+	if l.Novelty == "new" {
+		text += "a new line"
+	} else {
+		text += "a line"
+	}
+	if l.Leader != nil {
+		text += fmt.Sprint(" about broker ", *l.Leader)
+	}
+	if names := slices.DeleteFunc([]string{l.Logger, l.Exception}, func(name string) bool { return name == "" }); len(names) > 0 {
+		text += " (" + strings.Join(names, ", ") + ")"
+	}
+	if l.Count > 1 {
+		text += " " + humanize.Count(l.Count, "time")
+	}
+	if l.Novelty == "surged" {
+		text += ", which is far more often than usual"
+	}
+	switch {
+	case l.Since == 0:
+	case l.Count == 1 && l.Novelty != "surged":
+		text += " " + at(int64(l.Since))
+	case l.Recurs:
+		text += ", first " + at(int64(l.Since))
+	default:
+		text += ", first " + at(int64(l.Since)) + " and last " + at(int64(l.Last))
+	}
+	return text + "."
+}

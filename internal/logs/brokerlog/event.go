@@ -1,12 +1,9 @@
 // Package brokerlog turns the lines about consumers in a broker's application log into typed events, and retains them within a
 // memory limit. They come from the group coordinator, the authorizer, the replica manager and the network layer. A Status
-// follows what the log says about the broker itself.
+// follows what the log says about the broker itself, and Templates counts every entry, known or not.
 //
 // Clients choose parts of these lines, so an event is only a claim. The packages that use one check it against the records.
 // Times are Unix milliseconds.
-//
-// One 2 GHz core reads 150 to 200 MB/s of a typical server.log, 55 to 100 MB/s of coordinator lines or denials, and 20 to
-// 40 MB/s of JSON (two runs of BenchmarkRead in package serverlog).
 //
 // Events are never stored. rebalance.WithLog applies them to copies of a group's rebalances when a query reads them, so backfill
 // and rebalance traces never see them (invariant 9). Causes and informational findings may use them, but no severity depends on

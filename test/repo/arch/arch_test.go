@@ -62,7 +62,7 @@ var pure = []string{
 	"internal/facts/authority", "internal/facts/clientfacts", "internal/facts/cohort", "internal/facts/connect",
 	"internal/facts/departure", "internal/facts/diskforecast", "internal/facts/isrshrink", "internal/facts/measure", "internal/facts/podfacts",
 	"internal/facts/signals", "internal/facts/storm", "internal/facts/subject", "internal/facts/throttle",
-	"internal/logs/logline",
+	"internal/logs/logdigest", "internal/logs/logentry", "internal/logs/logline",
 	"internal/platform/rowvalue", "internal/platform/sorting",
 	"internal/protocol/clients", "internal/protocol/consumerprotocol", "internal/protocol/sharerecord",
 	"internal/protocol/transactionrecord", "internal/protocol/wire",

@@ -9,6 +9,8 @@ type LogLine struct {
 	Leader *int32 `json:"leader,omitempty"`
 	// Novelty is "new", "surged", or "unknown" if the logs begin too late to tell. Later releases may add values.
 	Novelty string `json:"novelty"`
+	// Level is "error" or "warning". It is absent for other entries.
+	Level string `json:"level,omitempty"`
 	// Count is the number of entries. If they have surged, it omits the earlier ones.
 	Count int64 `json:"count"`
 	// Since is the time of the first entry that Count includes. It is absent if the log has no timestamps.

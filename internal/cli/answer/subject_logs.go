@@ -10,7 +10,6 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/logs/logdigest"
-	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -30,6 +29,15 @@ func NewTopicFromLogs(id subject.ID, server string) *SubjectExplanation {
 	return &SubjectExplanation{
 		Subject: *subject.ToAPI(id), Answer: a, Diagnosis: api.Diagnosis{Findings: []api.Finding{}}, Incidents: []api.Incident{},
 		Missing: []api.Missing{notRunningAt(server)},
+	}
+}
+
+// NewNodeFromLogs returns the answer about a controller or an unregistered broker. refusal says why the cluster has none.
+func NewNodeFromLogs(id subject.ID, refusal string) *SubjectExplanation {
+	return &SubjectExplanation{
+		Subject: *subject.ToAPI(id), Diagnosis: api.Diagnosis{Findings: []api.Finding{}}, Incidents: []api.Incident{},
+		Answer:  api.Answer{State: "unknown", What: "Only the logs of node " + id.Name + " were read, because " + refusal + "."},
+		Missing: []api.Missing{{Broker: kafka.NoNode, Error: refusal}},
 	}
 }
 
@@ -65,19 +73,25 @@ func (e *SubjectExplanation) AddLogs(digests []*logdigest.Digest, clock humanize
 		}
 	}
 	a := &e.Answer
-	if q.Until != 0 && q.Until < q.Onset-logdigest.Lead {
-		a.LogNotes = append(a.LogNotes, "The logs end at "+clock.Second(q.Until)+", before the problem began.")
-		q.Onset = 0
+	isStale := q.Until != 0 && q.Until < q.Onset-logdigest.Lead
+	switch {
+	case isStale:
+		a.LogNotes, q.Onset = append(a.LogNotes, "The logs end at "+clock.Second(q.Until)+", before the problem began."), 0
+	case q.Until != 0 && q.Until < clock.Now.UnixMilli()-logdigest.Recently:
+		a.LogNotes, isStale = append(a.LogNotes, "The logs end at "+clock.Second(q.Until)+"."), true
 	}
-	ranked := logdigest.Rank(digests, q)
-	if e.problem() == nil { // every restart leaves an error or two, and many warnings
-		for i, one := range ranked {
-			isError := one.Level >= logline.Error || one.Root != "" || e.Subject.Kind == string(subject.Topic)
-			ranked[i].StandsOut = one.StandsOut && (one.Recurs && isError || one.IsCrash)
-		}
+	mayBeOwn := func(d *logdigest.Digest) bool { return d.Node == kafka.NoNode || slices.Contains(q.Nodes, d.Node) }
+	if q.Nodes != nil && !slices.ContainsFunc(digests, mayBeOwn) {
+		a.LogNotes = append(a.LogNotes, fmt.Sprintf("None of the logs is from node %d itself.", q.Nodes[0]))
 	}
-	if e.LogLines = logdigest.Lines(ranked, withText); len(e.LogLines) > 0 && e.LogLines[0].Leads {
+	switch e.LogLines = logdigest.Lines(logdigest.Rank(digests, q), withText); {
+	case len(e.LogLines) > 0 && e.LogLines[0].Leads:
 		e.quote(&e.LogLines[0], clock)
+		if e.problem() == nil && !isStale && (a.State == api.NoProblemSeen || a.State == "info") {
+			a.State, a.What = "unknown", a.What+" The logs report a failure."
+		}
+	case len(e.LogLines) > 0 && a.Log == "":
+		a.Log = "No line stands out. -o wide shows the earlier and the isolated failures."
 	}
 }
 
@@ -87,9 +101,6 @@ func (e *SubjectExplanation) quote(line *api.LogLine, clock humanize.Clock) {
 	switch {
 	case f == nil:
 		a.Log = sentence
-		if a.State == api.NoProblemSeen || a.State == "info" {
-			a.State, a.What = "unknown", a.What+" The logs have errors, though."
-		}
 	case len(a.Quote) > 0 && (a.Log != "" || slices.Equal(a.Quote, line.UntrustedText)): // it is from the pod's last run, or the same
 		return
 	case describe.HasProvenCause(f):

@@ -219,6 +219,9 @@ func (f *explainFlags) explainOther(ctx context.Context, c *cobra.Command, out *
 		return f.explainPastSubject(ctx, out, a, id)
 	}
 	e, err := explainSubject(ctx, out, a, id)
+	if cli.ExitCode(err) == cli.NotFound && id.Kind == subject.Broker && f.readsLogs() {
+		e, err = answer.NewNodeFromLogs(id, humanize.Escape(err.Error())), nil
+	}
 	if err == nil && f.readsLogs() {
 		err = f.addLogs(ctx, c, out, a, e)
 	}

@@ -25,7 +25,10 @@ type logVisitor func(name string, text io.Reader, savedAt time.Time) error
 
 // readLogFiles returns an error only if a path cannot be opened. It adds whatever else cannot be read to a.unreadLogs.
 func (a *openSource) readLogFiles(out *display.Output, stdin io.Reader, paths []string, visit logVisitor) error {
-	for _, path := range slices.Compact(paths) {
+	for i, path := range paths {
+		if slices.Contains(paths[:i], path) {
+			continue
+		}
 		info, err := os.Stat(path)
 		switch {
 		case path == "-":

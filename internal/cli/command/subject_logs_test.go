@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -57,12 +58,44 @@ func TestProducerLogAlone(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, []byte(log.String()), 0o600))
 	e, code := explainSubjectAsJSON(t, "--topic orders --client-log "+path)
 	assert.Equal(t, cli.Incomplete, code)
-	assert.Contains(t, e.Answer.Log, "a new line (shop.Sender, RecordTooLargeException) 20 times")
+	assert.Contains(t, e.Answer.Log, "a new error (Sender, RecordTooLargeException) 20 times")
 	assert.Equal(t, []string{"Could not send order 59", "RecordTooLargeException: The message is 2 MB"}, e.Answer.Quote)
 
 	hidden := runLine("explain -o json --client-log-quotes=false --topic orders --client-log " + path).stdout
 	assert.Contains(t, hidden, "RecordTooLargeException")
 	assert.NotContains(t, hidden, "Could not send")
+}
+
+func TestLogsOfAHealthyCluster(t *testing.T) {
+	const failure, denial = "ERROR Append failed\njava.io.IOException: No space left on device", "INFO User:broker is Denied"
+	// Each repeats a line every 5 s in some periods, given in seconds before the end of a log of 30 minutes.
+	for name, c := range map[string]struct {
+		line     string
+		periods  [][2]int
+		isQuoted bool
+	}{
+		"an error all along": {failure, [][2]int{{1800, 0}}, true},
+		"new denials":        {denial, [][2]int{{300, 0}}, true},
+		"three restarts":     {failure, [][2]int{{1500, 1480}, {800, 780}, {30, 10}}, false},
+		"a count of zero":    {"INFO Sent 90 events, 0 failed", [][2]int{{300, 0}}, false},
+		"a chronic warning":  {"WARN This setting is deprecated", [][2]int{{1800, 0}}, false},
+	} {
+		var log strings.Builder
+		for ago := 1800; ago >= 0; ago -= 5 {
+			at := time.Now().Add(time.Duration(-ago) * time.Second).UTC().Format(time.RFC3339)
+			fmt.Fprintln(&log, at, "INFO Rolled a segment")
+			if slices.ContainsFunc(c.periods, func(p [2]int) bool { return p[0] >= ago && ago >= p[1] }) {
+				fmt.Fprintln(&log, at, c.line)
+			}
+		}
+		path := filepath.Join(t.TempDir(), "server.log")
+		require.NoError(t, os.WriteFile(path, []byte(log.String()), 0o600))
+		for _, flags := range []string{"--cluster --broker-log", "--broker 3001 --broker-log", "--topic orders --client-log"} {
+			e, _ := explainSubjectAsJSON(t, flags+" "+path+" --server "+recorded.Serve(t, recorded.SixGroups))
+			assert.Equal(t, c.isQuoted, len(e.Answer.Quote) > 0, "%s: %s", name, flags)
+			assert.False(t, c.isQuoted && e.Answer.State == "noProblemSeen", "%s: %s", name, flags)
+		}
+	}
 }
 
 func TestUnreadLogMakesTheResultIncomplete(t *testing.T) {

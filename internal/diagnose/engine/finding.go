@@ -50,21 +50,23 @@ func (s Severity) Compare(other Severity) int {
 // leaves Kind and the text to Diagnosis.Add, and Confidence too if the finding is certain. Messages stays unknown unless the
 // rule proves a count.
 type Finding struct {
-	Kind          Kind
-	Subject       subject.ID
-	ExplainedBy   subject.Finding
-	Groups        []string
-	MoreGroups    bool
-	Severity      Severity
-	Confidence    rebalance.Confidence
-	Partitions    map[string][]int32
-	Members       []string
-	Since         int64
-	SinceIsBound  bool
-	Messages      measure.Value
-	Background    bool
-	Text          wording.Diagnosis
-	Parts         shortanswer.Parts
+	Kind         Kind
+	Subject      subject.ID
+	ExplainedBy  subject.Finding
+	Groups       []string
+	MoreGroups   bool
+	Severity     Severity
+	Confidence   rebalance.Confidence
+	Partitions   map[string][]int32
+	Members      []string
+	Since        int64
+	SinceIsBound bool
+	Messages     measure.Value
+	Background   bool
+	Text         wording.Diagnosis
+	Parts        shortanswer.Parts
+	// lastingParts has the suspects, where Parts may have the momentary count of a log line.
+	lastingParts  shortanswer.Parts
 	Differential  *rootcause.Result
 	Comparison    *rootcause.Comparison
 	Place         rootcause.Place

@@ -183,10 +183,14 @@ func (n *notes) aboutCoverage() string {
 // Unread returns an escaped clause for each file that was skipped, or read only in part. Binary files beside logs do not count.
 func (r *Result) Unread() (all []string) {
 	hasText := slices.ContainsFunc(r.logs.files, func(f *file) bool { return !f.IsBinary })
+	// Without a phrase to search for, nothing is found in lines that have neither a time nor a level.
+	isUnderstood := !r.logs.isPlain || slices.ContainsFunc(r.logs.files, func(f *file) bool { return !f.IsBinary && !f.isMostlyOpaque() })
 	for _, f := range r.logs.files {
 		switch name := humanize.Escape(f.name); {
 		case f.IsBinary && !hasText:
 			all = append(all, name+" could not be read, because it is not text")
+		case !f.IsBinary && !isUnderstood:
+			all = append(all, "most lines of "+name+" have neither a timestamp nor a level")
 		case f.IsCut:
 			all = append(all, "only the newest lines of "+name+" could be read")
 		}

@@ -94,10 +94,15 @@ func (c *comparison) add(h *history, r *Row, d *Digest) {
 
 func (r *Row) last() int64 { return r.Bursts[len(r.Bursts)-1].Last }
 
-// novelty returns "" if the template is as usual.
-func (c *comparison) novelty(h *history) (Novelty, Burst) {
+func (h *history) all() Burst {
 	all := h.earlier
 	all.Merge(h.later)
+	return all
+}
+
+// novelty returns "" if the template is as usual.
+func (c *comparison) novelty(h *history) (Novelty, Burst) {
+	all := h.all()
 	// The brokers may show a problem minutes after its first line, but that line then has a baseline of its own.
 	const longestLead = 5 * minute
 	spansOnset := c.Onset != 0 && all.First >= c.Onset-longestLead && all.Last >= c.Onset

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/logs/logentry"
+	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/secrets"
 	"github.com/kraftside/kraftside/kafka"
@@ -16,7 +17,7 @@ import (
 const maxLines, maxSources, maxLogger = 5, 10, 60
 
 // Lines returns the best evidence in its API form. The first that stands out and fits the problem leads. Without withText, they have no text
-// from the logs except the names of loggers and exceptions.
+// from the logs except the classes of exceptions.
 func Lines(ranked []Evidence, withText bool) (all []api.LogLine) {
 	// An error that is already over says less than what followed it, however it ranks.
 	lead := slices.IndexFunc(ranked, func(e Evidence) bool { return e.StandsOut })
@@ -35,7 +36,13 @@ func Lines(ranked []Evidence, withText bool) (all []api.LogLine) {
 func (e *Evidence) toAPI(withText bool) api.LogLine {
 	l := api.LogLine{
 		Novelty: string(e.Novelty), Count: e.Occurrences.Count, Recurs: e.Recurs,
-		Logger: humanize.Escape(logentry.Shorten(logentry.Clean(e.Logger), maxLogger)), Exception: secrets.ExceptionClass(e.Root),
+		Exception: secrets.ExceptionClass(logentry.Clean(e.Root)),
+	}
+	switch {
+	case e.Level >= logline.Error || e.IsCrash:
+		l.Level = "error"
+	case e.Level == logline.Warn:
+		l.Level = "warning"
 	}
 	if !e.IsUndated {
 		l.Since, l.Last = api.Time(e.Occurrences.First), api.Time(e.Occurrences.Last)
@@ -50,6 +57,7 @@ func (e *Evidence) toAPI(withText bool) api.LogLine {
 	if !withText {
 		return l
 	}
+	l.Logger = humanize.Escape(logentry.Shorten(logentry.Clean(e.Logger), maxLogger)) // it may be a part of the message
 	line, root := logentry.Quote(e.Line), logentry.Quote(e.Root)
 	for _, text := range []string{line, root} {
 		if isRepeated := len(l.UntrustedText) > 0 && strings.Contains(line, text); text != "" && !isRepeated {

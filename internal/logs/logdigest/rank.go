@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"math"
 	"math/bits"
+	"regexp"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/logs/logentry"
@@ -125,14 +126,19 @@ func byScore(a, b Evidence) int {
 }
 
 func (c *comparison) judge(h *history) (e Evidence, isUnusual bool) {
-	if e.Novelty, e.Occurrences = c.novelty(h); e.Novelty == "" || len(h.sources) == 0 {
+	e.Novelty, e.Occurrences = c.novelty(h)
+	// Without a problem, no part of a log is known to be healthy.
+	if e.Novelty == "" && c.Onset == 0 && h.latest != nil && h.latest.reportsFailure() {
+		e.Novelty, e.Occurrences = Unknown, h.all()
+	}
+	if e.Novelty == "" || len(h.sources) == 0 {
 		return e, false
 	}
 	b := e.Occurrences
 	e.Row, e.Sources, e.SoundsBad = h.latest, h.sources, h.latest.soundsBad()
 	e.BeganWithProblem = c.Onset != 0 && !e.IsUndated && c.Onset-2*Lead <= b.First && b.First <= c.Onset+Lead
 	// A few simultaneous entries are one failure.
-	e.Recurs = b.Count >= minRepeats && (e.IsUndated || b.Last-b.First >= 10*second && b.LastsUntil(c.Until))
+	e.Recurs = b.Count >= minRepeats && (e.IsUndated || b.Last-b.First >= 10*second && b.LastsUntil(c.Until) && c.Until-b.Last <= RestartPause)
 	isError := e.Level >= logline.Error || e.Root != ""
 	e.PrecedesExit = e.IsCrash || isError && slices.ContainsFunc(h.sources, func(d *Digest) bool { return c.exitsAfter(d, b.Last) })
 	e.Score = e.score()
@@ -144,7 +150,20 @@ func (c *comparison) judge(h *history) (e Evidence, isUnusual bool) {
 	}
 	isFlood := e.Novelty != Unknown && b.Count >= floodFrom
 	e.StandsOut = (e.Recurs || e.PrecedesExit) && (e.SoundsBad || isFlood) && !h.isOnHealthyNodes
+	if c.Onset == 0 { // every restart leaves an error or two, and many warnings
+		isSerious := e.SoundsBad && (e.Novelty != Unknown || e.reportsFailure())
+		e.StandsOut = e.StandsOut && (e.IsCrash || isSerious && e.Recurs && e.persists())
+	}
 	return e, true
+}
+
+// persists reports whether the latest entries have followed each other for longer than those of a restart.
+func (r *Row) persists() bool {
+	first := len(r.Bursts) - 1
+	for first > 0 && r.Bursts[first].First-r.Bursts[first-1].Last <= RunPause {
+		first--
+	}
+	return r.IsUndated || r.last()-r.Bursts[first].First >= minute
 }
 
 // exitsAfter reports whether a process has exited, or its log has ended, soon after a time. A server needs that long to shut down, and
@@ -185,10 +204,15 @@ func (e *Evidence) score() int {
 // refusalWords are like logentry.BadWords, for what servers log at INFO.
 var refusalWords = bytes.Fields([]byte("denied reject expired exceed notauthorized unauthorized forbidden corrupt"))
 
-func (r *Row) soundsBad() bool {
-	if r.Level >= logline.Warn || r.Root != "" || r.IsCrash {
+// zeroCount matches a summary's count of zero, as in "90 sent, 0 failed".
+var zeroCount = regexp.MustCompile(`(?:^|[,;:(]|with|and) *0 +[a-z]+`)
+
+func (r *Row) soundsBad() bool { return r.Level >= logline.Warn || r.reportsFailure() }
+
+func (r *Row) reportsFailure() bool {
+	if r.Level >= logline.Error || r.Root != "" || r.IsCrash {
 		return true
 	}
-	folded := logentry.AppendFolded(nil, []byte(r.Line))
+	folded := logentry.AppendFolded(nil, zeroCount.ReplaceAll([]byte(r.Line), nil))
 	return logentry.Affirms(folded, logentry.BadWords) || logentry.Affirms(folded, logentry.LossWords) || logentry.Affirms(folded, refusalWords)
 }

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/kraftside/kraftside/internal/logs/logline"
@@ -114,7 +115,13 @@ func isBinary(sample []byte) bool {
 	// A log that was truncated while it was open starts with zeros, so those alone prove nothing.
 	start := bytes.TrimLeft(sample[:min(len(sample), 512)], "\x00")
 	zeros := bytes.Count(start, []byte{0})
-	return zeros > 1 && (20*zeros > len(start) || !utf8.Valid(start[:len(start)/2]))
+	controls := 0
+	for _, c := range start {
+		if c < ' ' && !strings.ContainsRune("\t\n\r\b\f\x1b", rune(c)) {
+			controls++
+		}
+	}
+	return controls > 1 && 20*controls > len(start) || zeros > 1 && !utf8.Valid(start[:len(start)/2])
 }
 
 // lacksLineFeeds reports whether the lines end with carriage returns alone, which would make the whole log one line. The cells of

@@ -1,6 +1,7 @@
 package wording
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,15 +14,18 @@ import (
 // Of the line itself, it has only the logger and the exception's class, so a notification may have it.
 func LogLine(l *api.LogLine, at func(int64) string) string {
 	text := humanize.And(humanize.Limit(l.Sources, 2)) + " logged "
-	if l.Novelty == "new" {
-		text += "a new line"
-	} else {
-		text += "a line"
+	switch noun := cmp.Or(l.Level, "entry"); {
+	case l.Novelty == "new":
+		text += "a new " + noun
+	case noun == "warning":
+		text += "a warning"
+	default:
+		text += "an " + noun
 	}
 	if l.Leader != nil {
 		text += fmt.Sprint(" about broker ", *l.Leader)
 	}
-	if names := slices.DeleteFunc([]string{l.Logger, l.Exception}, func(name string) bool { return name == "" }); len(names) > 0 {
+	if names := slices.DeleteFunc([]string{shortLogger(l.Logger), l.Exception}, func(name string) bool { return name == "" }); len(names) > 0 {
 		text += " (" + strings.Join(names, ", ") + ")"
 	}
 	if l.Count > 1 {
@@ -32,7 +36,7 @@ func LogLine(l *api.LogLine, at func(int64) string) string {
 	}
 	switch {
 	case l.Since == 0:
-	case l.Count == 1 && l.Novelty != "surged":
+	case at(int64(l.Since)) == at(int64(l.Last)) && l.Novelty != "surged":
 		text += " " + at(int64(l.Since))
 	case l.Recurs:
 		text += ", first " + at(int64(l.Since))
@@ -40,4 +44,12 @@ func LogLine(l *api.LogLine, at func(int64) string) string {
 		text += ", first " + at(int64(l.Since)) + " and last " + at(int64(l.Last))
 	}
 	return text + "."
+}
+
+// shortLogger keeps a chat client from turning a forged name into a link. Kafka's named loggers end with a word that is no top-level domain.
+func shortLogger(name string) string {
+	if strings.HasSuffix(name, ".logger") {
+		return name
+	}
+	return name[strings.LastIndexByte(name, '.')+1:]
 }

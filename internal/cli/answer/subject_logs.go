@@ -91,7 +91,7 @@ func (e *SubjectExplanation) AddLogs(digests []*logdigest.Digest, clock humanize
 			a.State, a.What = "unknown", a.What+" The logs report a failure."
 		}
 	case len(e.LogLines) > 0 && a.Log == "":
-		a.Log = "No line stands out. -o wide shows the earlier and the isolated failures."
+		a.Log = "-o wide shows some unusual lines, which have ended or are weak evidence."
 	}
 }
 

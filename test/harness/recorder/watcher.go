@@ -71,7 +71,9 @@ func (w *Watcher) stop() {
 
 // pollServer calls poll at every interval, with a connection of its own.
 func (w *Watcher) pollServer(id int32, interval time.Duration, poll func(*brokerWatcher, context.Context)) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(w.cluster.Address(id)), kgo.RequestRetries(0), kgo.DisableClientMetrics())
+	// A controller would log an error for each metadata refresh.
+	client, err := kgo.NewClient(kgo.SeedBrokers(w.cluster.Address(id)), kgo.RequestRetries(0), kgo.DisableClientMetrics(),
+		kgo.MetadataMaxAge(time.Hour))
 	if err != nil {
 		return err
 	}

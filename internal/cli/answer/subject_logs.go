@@ -113,10 +113,10 @@ func (e *SubjectExplanation) quote(line *api.LogLine, clock humanize.Clock) {
 
 func describeLogLine(line *api.LogLine, clock humanize.Clock) string {
 	sentence := wording.LogLine(line, func(at int64) string { return "at " + clock.Second(at) })
-	if rest, isOfNode := strings.CutPrefix(sentence, "node "); isOfNode {
-		return "Node " + rest
-	} else if rest, isOfBroker := strings.CutPrefix(sentence, "broker "); isOfBroker {
-		return "Broker " + rest
+	for _, source := range []string{"node ", "broker ", "standard input "} { // a file's name keeps its case
+		if strings.HasPrefix(sentence, source) {
+			return strings.ToUpper(sentence[:1]) + sentence[1:]
+		}
 	}
 	return sentence
 }

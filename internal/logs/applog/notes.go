@@ -188,7 +188,7 @@ func (r *Result) Unread() (all []string) {
 	for _, f := range r.logs.files {
 		switch name := humanize.Escape(f.name); {
 		case f.IsBinary && !hasText:
-			all = append(all, name+" could not be read, because it is not text")
+			all = append(all, name+" could not be read, because it is not text with LF or CRLF line endings")
 		case !f.IsBinary && !isUnderstood:
 			all = append(all, "most lines of "+name+" have neither a timestamp nor a level")
 		case f.IsCut:

@@ -80,7 +80,7 @@ func Unread(files []*File) (all []string) {
 		if f.isText {
 			return nil
 		}
-		all = append(all, humanize.Escape(f.name)+" could not be read, because it is not text")
+		all = append(all, humanize.Escape(f.name)+" could not be read, because it is not text with LF or CRLF line endings")
 	}
 	return all
 }

@@ -141,7 +141,7 @@ func (e *SubjectExplanation) AddLastRuns(log readings.Log) {
 	a.Quote = []string{humanize.Escape(f.Exception)}
 }
 
-// logLines prints the ranked lines of the user's logs, or else those of the sidecars.
+// logLines prints the ranked lines of the user's logs, or else the sidecars' lines.
 func (e *SubjectExplanation) logLines(t *display.Text) {
 	lines := e.LogLines
 	if f := e.problem(); lines == nil && f != nil {

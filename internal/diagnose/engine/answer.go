@@ -33,7 +33,8 @@ func (d *Diagnosis) finishText(f *Finding) {
 	}
 	if !d.Brief {
 		f.Parts = d.partsOf(f, "")
-		if f.lastingParts = f.Parts; len(f.LogLines) > 0 && f.LogLines[0].Leads {
+		f.lastingParts = f.Parts
+		if len(f.LogLines) > 0 && f.LogLines[0].Leads {
 			f.Parts = d.partsOf(f, Capitalized(wording.LogLine(&f.LogLines[0], Ago)))
 		}
 		f.remedy, f.command = now.Finish(d.withPlatformNote(text.Remedy, text.Command)), d.CommandLine(text.Command)

@@ -64,7 +64,8 @@ const maxClusters, maxPerKey = 2048, 16
 // add adds an entry to the first cluster that resembles it.
 func (s *stream) add(key clusterKey, e *entry) {
 	w := logdigest.WordsOf(e.message)
-	if key.class = uint64(w[0]); logentry.IsExceptionLine(e.Root) {
+	key.class = uint64(w[0])
+	if logentry.IsExceptionLine(e.Root) {
 		key.class ^= xxh3.Hash(logentry.LeadingName(e.Root))
 	}
 	similar := s.clusters[key]

@@ -157,7 +157,8 @@ var (
 
 // isFailure reports whether the entry says that something has failed, which a warning need not.
 func (e *entry) isFailure() bool {
-	return e.Level >= logline.Error || e.soundsBad || e.IsCrash || len(e.Root) > 0 || e.marks&(aboutCall|aboutDecoding) != 0 || e.best != nil
+	isError := e.Level >= logline.Error || e.IsCrash || len(e.Root) > 0
+	return isError || e.soundsBad || e.marks&(aboutCall|aboutDecoding) != 0 || e.best != nil
 }
 
 // reportsLoss reports whether the entry says that the application has skipped or dropped something.
@@ -172,7 +173,8 @@ func (e *entry) kind() facts.Kind {
 	// Other clients than Kafka's fail in the same words, and a handler's error names the message that it was processing.
 	isAboutConnection := kind == facts.Unreachable || kind == facts.TLSFailed || kind == facts.AuthenticationFailed
 	if isOtherSystem := !has(ofClient) && (!has(inKafkaContext) || isAboutConnection && e.offset >= 0); isOtherSystem && kind != "" && kind != facts.Failed {
-		if kind = ""; isAboutConnection && e.Level != logline.Info && e.Level != logline.Debug {
+		kind = ""
+		if isAboutConnection && e.Level != logline.Info && e.Level != logline.Debug {
 			return facts.DependencyFailed
 		}
 	}

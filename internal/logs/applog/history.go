@@ -54,7 +54,7 @@ func (s *Subject) question() logdigest.Question {
 
 // actual converts the times of some of the template's entries.
 func (t *template) actual(b logdigest.Burst) logdigest.Burst {
-	return logdigest.Burst{Span: logdigest.Span{First: t.stream.actual(b.First, t.Form), Last: t.stream.actual(b.Last, t.Form)}, Count: b.Count}
+	return logdigest.Burst{First: t.stream.actual(b.First, t.Form), Last: t.stream.actual(b.Last, t.Form), Count: b.Count}
 }
 
 func (c *comparison) add(t *template) {

@@ -122,7 +122,8 @@ func isNameByte(c byte) bool { return logentry.IsAlphanumeric(c) || c == '.' || 
 
 // continuesName reports whether the name before b continues in b. A period or a dash may also be punctuation.
 func continuesName(b []byte) bool {
-	return len(b) > 0 && (logentry.IsAlphanumeric(b[0]) || len(b) > 1 && isNameByte(b[0]) && logentry.IsAlphanumeric(b[1]))
+	isJoined := len(b) > 1 && isNameByte(b[0]) && logentry.IsAlphanumeric(b[1])
+	return isJoined || len(b) > 0 && logentry.IsAlphanumeric(b[0])
 }
 
 // hasPartitionName reports whether a line has a name such as orders-0 or orders [0] next to the word partition or offset.

@@ -111,7 +111,8 @@ func (s *stream) beginEntry(l *logline.Line) {
 	if e.marks&resumes != 0 && e.owner != ofOtherGroup {
 		s.lastResume = s.entries
 	}
-	if e.IsNotable = e.best != nil || e.marks&dropsAtInfo != 0; e.IsTelling() {
+	e.IsNotable = e.best != nil || e.marks&dropsAtInfo != 0
+	if e.IsTelling() {
 		s.readHeader(l)
 	}
 }

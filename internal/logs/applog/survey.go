@@ -45,7 +45,7 @@ func (o *observation) isNearEnd() bool {
 // beganRecently reports whether the log has run for a while without the entries, and has had them repeatedly for the last hour or less.
 func (o *observation) beganRecently() bool {
 	s, c := o.stream, o.cluster
-	all := logdigest.Burst{Span: logdigest.Span{First: s.actual(c.bursts.All()[0].First, c.form), Last: o.Last}, Count: c.bursts.Total()}
+	all := logdigest.Burst{First: s.actual(c.bursts.All()[0].First, c.form), Last: o.Last, Count: c.bursts.Total()}
 	wasAbsent := all.First-s.covered().First >= max(logdigest.ShortestBaseline, 2*all.Pace()) && !s.hasEvicted
 	isRecent := min(s.covered().Last, s.until)-all.First <= logdigest.Recently
 	return o.Since != 0 && all.Count >= minRepeats && wasAbsent && isRecent

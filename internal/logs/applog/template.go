@@ -63,7 +63,8 @@ func (s *stream) addToTemplate() {
 		counted.Extra = s.newTemplate(counted)
 	}
 	t := counted.Extra
-	if e.template = t.Hash; s.isPlain {
+	e.template = t.Hash
+	if s.isPlain {
 		return
 	}
 	if s.opening == (logdigest.Key{}) && !e.isBound {

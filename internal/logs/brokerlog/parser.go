@@ -40,7 +40,7 @@ type Parser struct {
 	Emit func(*Event)
 	// Notify, if set, receives what the entries say about the broker itself. It must not retain the pointer.
 	Notify func(*Notice)
-	// Count, if set, receives every entry once it has ended, with its time or else that of the entry before. It must not retain the pointer.
+	// Count, if set, receives every entry once it has ended, with its own time or else the previous entry's. It must not retain the pointer.
 	Count func(*logentry.Entry, logline.Time)
 	Counts
 

@@ -29,7 +29,7 @@ type Row struct {
 	Line     string        `json:"line"`
 	Root     string        `json:"root,omitempty"`
 	Logger   string        `json:"logger,omitempty"`
-	// Bursts holds the occurrences, oldest first, and Surge those of the latest surge.
+	// Bursts holds the occurrences, oldest first, and Surge counts the latest surge.
 	Bursts []Burst `json:"bursts"`
 	Surge  Burst   `json:"surge,omitzero"`
 	// IsUndated is set if the log has no times, and MayBeOlder if earlier occurrences may have been forgotten.

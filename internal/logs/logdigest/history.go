@@ -78,7 +78,8 @@ func (c *comparison) add(h *history, r *Row, d *Digest) {
 	case isConcerned && !h.isConcerned: // from here on, only such rows count
 		h.isConcerned, h.latest, h.sources, h.later, h.surge = true, nil, nil, Burst{}, Burst{}
 	case !isConcerned:
-		if h.isOnHealthyNodes = true; h.isConcerned {
+		h.isOnHealthyNodes = true
+		if h.isConcerned {
 			return
 		}
 	}

@@ -157,7 +157,7 @@ func (c *comparison) judge(h *history) (e Evidence, isUnusual bool) {
 	return e, true
 }
 
-// persists reports whether the latest entries have followed each other for longer than those of a restart.
+// persists reports whether the latest entries have followed each other for longer than a restart takes.
 func (r *Row) persists() bool {
 	first := len(r.Bursts) - 1
 	for first > 0 && r.Bursts[first].First-r.Bursts[first-1].Last <= RunPause {

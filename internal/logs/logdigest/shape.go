@@ -206,7 +206,7 @@ type Words [8]uint32
 func WordsOf(message []byte) (w Words) {
 	n, hash, isValue := 0, uint32(0), false
 	for i := 0; i <= len(message) && n < len(w); i++ {
-		if i < len(message) && (logentry.IsAlphanumeric(message[i]) || message[i] >= 0x80 || message[i] == '-' || message[i] == '_') {
+		if i < len(message) && isPartOfWord(message[i]) {
 			hash, isValue = hash*31+uint32(message[i]), isValue || isDigit(message[i])
 			continue
 		}
@@ -233,3 +233,7 @@ func (w *Words) Resemble(other *Words) bool {
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+func isPartOfWord(c byte) bool {
+	return logentry.IsAlphanumeric(c) || c >= 0x80 || c == '-' || c == '_'
+}

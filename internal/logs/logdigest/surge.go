@@ -5,7 +5,7 @@ const surgeFactor = 5
 
 // surge notices when a frequent template becomes far more frequent, which leaves no pause for Bursts to keep.
 type surge struct {
-	// minute holds the occurrences of the current minute, and usual those of the earlier minutes outside a surge.
+	// minute counts the current minute, and usual the earlier minutes outside a surge.
 	minute, usual Burst
 	// latest is empty unless the last complete minute belongs to a surge.
 	latest Burst

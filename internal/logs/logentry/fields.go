@@ -2,6 +2,7 @@ package logentry
 
 import (
 	"bytes"
+	"strings"
 	"unicode"
 
 	"github.com/kraftside/kraftside/internal/logs/logline"
@@ -107,7 +108,7 @@ func cutSuffix(b []byte, mayThrow bool) (message, logger, thrown []byte) {
 // isLoggerName reports whether b is a dotted name, which may be followed by a line number, or a Rust module's path.
 func isLoggerName(b []byte) bool {
 	isOther := func(r rune) bool {
-		return r > 0x7f || !IsAlphanumeric(byte(r)) && r != '.' && r != '$' && r != '_' && r != ':'
+		return r > 0x7f || !IsAlphanumeric(byte(r)) && !strings.ContainsRune(".$_:", r)
 	}
 	isQualified := bytes.Contains(b, []byte(".")) || bytes.Contains(b, []byte("::")) && !bytes.ContainsFunc(b, unicode.IsUpper)
 	return isQualified && !isDigit(b[0]) && !bytes.ContainsFunc(b, isOther)

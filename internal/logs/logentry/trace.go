@@ -149,7 +149,8 @@ func isCategory(message []byte) bool {
 
 // takeException reads the line that names an exception. Python prints the innermost one first, and other languages last.
 func (e *Entry) takeException(text []byte) (Role, []byte) {
-	if e.inTraceback = false; !e.IsTelling() {
+	e.inTraceback = false
+	if !e.IsTelling() {
 		return Other, text
 	}
 	if !e.isPython || len(e.Root) == 0 {

@@ -101,7 +101,8 @@ func FuzzCells(f *testing.F) {
 		cells := cellReader{input: bufio.NewReaderSize(strings.NewReader(table), 16), delimiter: ','}
 		for err == nil {
 			cells.reset()
-			if _, err = cells.read(); len(cells.text) > 0 {
+			_, err = cells.read()
+			if len(cells.text) > 0 {
 				got = append(got, string(cells.text))
 			}
 		}

@@ -113,7 +113,7 @@ func (e *SubjectExplanation) quote(line *api.LogLine, clock humanize.Clock) {
 
 func describeLogLine(line *api.LogLine, clock humanize.Clock) string {
 	sentence := wording.LogLine(line, func(at int64) string { return "at " + clock.Second(at) })
-	for _, source := range []string{"node ", "broker ", "standard input "} { // a file's name keeps its case
+	for _, source := range []string{"node ", "broker ", "brokers ", "standard input "} { // a file's name keeps its case
 		if strings.HasPrefix(sentence, source) {
 			return strings.ToUpper(sentence[:1]) + sentence[1:]
 		}

@@ -56,7 +56,7 @@ func (d *diagnosis) addLogLines(f *engine.Finding) {
 	}
 	// Every restart makes all brokers log warnings.
 	mayBeRoutine := f.Severity != engine.Critical && d.isWarmingUp(d.Now)
-	if mayBeRoutine || HasProvenCause(f.Kind, cause) || f.NamesResource {
+	if mayBeRoutine || HasProvenCause(f.Kind, cause) || f.NamesCause {
 		f.LogLines[0].Leads = false
 	}
 }

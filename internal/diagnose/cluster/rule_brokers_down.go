@@ -63,7 +63,7 @@ func (d *diagnosis) checkBrokersDown() {
 	} else if needed := recoveries(&outage); len(needed) == 1 {
 		text.Remedy += " At a minimum, " + needed[0] + "."
 	}
-	d.addCauseOfOutages(&text, involved)
+	f.NamesCause = d.addCauseOfOutages(&text, involved)
 	d.Add(f, text)
 }
 
@@ -103,7 +103,7 @@ func (d *diagnosis) checkBrokersFlapping(down []kafka.NodeID) (isReported bool) 
 		f.Clause = brokers + " are down or keep failing"
 		text.Summary = withWorst(engine.Capitalized(brokers)+" have been down or failing repeatedly"+d.lasting(&f), &outage)
 	}
-	d.addCauseOfOutages(&text, involved)
+	f.NamesCause = d.addCauseOfOutages(&text, involved)
 	d.Add(f, text)
 	return true
 }
@@ -123,9 +123,10 @@ func (d *diagnosis) reachOfSeveral(involved []kafka.NodeID, areAllDown bool) eng
 }
 
 // addCauseOfOutages adds the cause of some brokers' outages to the text about all of them, if it says more than that they have stopped.
-func (d *diagnosis) addCauseOfOutages(text *wording.Diagnosis, brokers []kafka.NodeID) {
+// It reports whether the text now says why they have.
+func (d *diagnosis) addCauseOfOutages(text *wording.Diagnosis, brokers []kafka.NodeID) bool {
 	if d.SkipsCauses {
-		return
+		return false
 	}
 	var first *infer.Judgment
 	var alike []kafka.NodeID
@@ -147,7 +148,7 @@ func (d *diagnosis) addCauseOfOutages(text *wording.Diagnosis, brokers []kafka.N
 		}
 	}
 	if first == nil {
-		return
+		return false
 	}
 	cause := fmt.Sprintf("Broker %d is probably down because %s", alike[0], first.Clause)
 	if others := alike[1:]; len(others) > 0 {
@@ -167,6 +168,7 @@ func (d *diagnosis) addCauseOfOutages(text *wording.Diagnosis, brokers []kafka.N
 	default:
 		text.Remedy = "For " + engine.SomeNodes("broker", alike) + ": " + fix + " Run kraftside explain --broker ID for the others."
 	}
+	return !slices.Contains(stateCauses, first.Name)
 }
 
 // describeStops returns a sentence on which of some brokers were shut down on purpose, or "" if no record shows that.

@@ -82,7 +82,7 @@ func (d *diagnosis) checkClusterUnreachable() {
 		f.Clause = "no broker responds at its advertised address"
 		text = d.describeBlockedListener(s, lasted)
 	} else {
-		d.addCauseOfOutages(&text, s.failing)
+		f.NamesCause = d.addCauseOfOutages(&text, s.failing)
 	}
 	d.Add(f, text)
 }

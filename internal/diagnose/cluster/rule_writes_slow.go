@@ -60,7 +60,7 @@ func (d *diagnosis) checkWritesSlow() {
 	if !h.isLocated {
 		f.Clause, text.Summary = "replication is slow", waits+" to be replicated from "+d.Subject.String()
 	}
-	f.NamesResource = d.explainHoldup(h, &text)
+	f.NamesCause = d.explainHoldup(h, &text)
 
 	queued := d.queueTime(h)
 	if queued > 0 {

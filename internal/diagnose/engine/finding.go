@@ -143,8 +143,8 @@ type Intermediate struct {
 	LacksPlaceEvidence bool
 	// IsConsequence is set if the finding can result from messages being held up: see placeConsequences.
 	IsConsequence bool
-	// NamesResource is set if a rule that usually lacks a cause has found one.
-	NamesResource bool
+	// NamesCause is set if a rule that usually lacks a cause has found one.
+	NamesCause bool
 	// IsAfterRepair is set if the leading cause has been removed, but its effect lasts.
 	IsAfterRepair bool
 	// YieldsTo is incident.Symptom.YieldsTo.

@@ -13,7 +13,7 @@ import (
 // LogLine returns a sentence that says who has logged a line, how often and since when. at words a time, as in "at 03:04:05" or "2 min ago".
 // Of the line itself, it has only the logger and the exception's class, so a notification may have it.
 func LogLine(l *api.LogLine, at func(int64) string) string {
-	text := humanize.And(humanize.Limit(l.Sources, 2)) + " logged "
+	text := describeSources(l.Sources) + " logged "
 	switch noun := cmp.Or(l.Level, "entry"); {
 	case l.Novelty == "new":
 		text += "a new " + noun
@@ -36,7 +36,7 @@ func LogLine(l *api.LogLine, at func(int64) string) string {
 	}
 	switch {
 	case l.Since == 0:
-	case at(int64(l.Since)) == at(int64(l.Last)) && l.Novelty != "surged":
+	case l.Last-l.Since < 2000 && l.Novelty != "surged":
 		text += " " + at(int64(l.Since))
 	case l.Recurs:
 		text += ", first " + at(int64(l.Since))
@@ -52,4 +52,17 @@ func shortLogger(name string) string {
 		return name
 	}
 	return name[strings.LastIndexByte(name, '.')+1:]
+}
+
+func describeSources(sources []string) string {
+	var ids []string
+	for _, source := range sources {
+		if id, isBroker := strings.CutPrefix(source, "broker "); isBroker {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) > 1 && len(ids) == len(sources) {
+		return "brokers " + humanize.And(humanize.Limit(ids, 2))
+	}
+	return humanize.And(humanize.Limit(sources, 2))
 }

@@ -162,7 +162,7 @@ func loggedFaults() []loggedFault {
 			truth: halts("the application is scaled to zero", because("stopped"), gone...)},
 
 		// These are the decoys.
-		{name: "noisy", libraries: noisy, dumps: true, play: func(v *service, _ *traffic) {
+		{name: "noisy", libraries: noisy, dumps: true, truth: score.Truth{LogsErrors: true}, play: func(v *service, _ *traffic) {
 			v.database.set(behavior{ratesFail: true})
 			v.deploy()
 		}},

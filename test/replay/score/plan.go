@@ -194,7 +194,8 @@ func (j *judge) score(t *testing.T, m *mode) map[string]grade {
 		grades[name] = with.gradeAndLog(t, name)
 	}
 	if j.Fault == "" {
-		assert.Empty(t, j.withClientLog[ClientLogMode].quote, "%s is healthy, so its default answer must quote no line", j.name())
+		quote := j.withClientLog[ClientLogMode].quote
+		assert.Equal(t, j.LogsErrors, len(quote) > 0, "%s is healthy, and its default answer quotes %q", j.name(), quote)
 	}
 	checkScreen(t, j.name(), string(j.inMode(ClientLogMode).explanation))
 	return grades

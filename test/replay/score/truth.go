@@ -70,6 +70,8 @@ type Truth struct {
 	LeavesNoTrace bool
 	// ClientShows is set if the fault should leave a line in the application's log, or a telling stack in its thread dump.
 	ClientShows bool
+	// LogsErrors is set for a healthy group whose application keeps logging an error, as one that drops messages does.
+	LogsErrors bool
 	// Disguise is set if the fault deserves a page, but Kafka's records look like a healthy group's. The board verifies that.
 	Disguise Disguise
 }

@@ -817,6 +817,7 @@ export interface LogLine {
   sources: Array<string>;
   leader?: number;
   novelty: string;
+  level?: string;
   count: number;
   since?: string;
   last?: string;

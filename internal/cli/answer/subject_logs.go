@@ -72,12 +72,15 @@ func (e *SubjectExplanation) AddLogs(digests []*logdigest.Digest, clock humanize
 			d.Name = fmt.Sprint("node ", d.Node)
 		}
 	}
-	a := &e.Answer
+	a, now := &e.Answer, clock.Now
+	if !clock.End.IsZero() {
+		now = clock.End
+	}
 	isStale := q.Until != 0 && q.Until < q.Onset-logdigest.Lead
 	switch {
 	case isStale:
 		a.LogNotes, q.Onset = append(a.LogNotes, "The logs end at "+clock.Second(q.Until)+", before the problem began."), 0
-	case q.Until != 0 && q.Until < clock.Now.UnixMilli()-logdigest.Recently:
+	case q.Until != 0 && q.Until < now.UnixMilli()-logdigest.Recently:
 		a.LogNotes, isStale = append(a.LogNotes, "The logs end at "+clock.Second(q.Until)+"."), true
 	}
 	mayBeOwn := func(d *logdigest.Digest) bool { return d.Node == kafka.NoNode || slices.Contains(q.Nodes, d.Node) }

@@ -75,7 +75,7 @@ func TestLibraryIsConsistent(t *testing.T) {
 		assert.Equal(t, s.asked == "", s.source == "", "%s: a question needs a source", s.name)
 		assert.True(t, batches[s.batch].cluster.rollingRestart || !s.askDuringRestart, "%s: the cluster is never restarted", s.name)
 		if truth.Fault == "" {
-			assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms, Places: s.truth.Places}, s.truth, "%s is healthy", s.name)
+			assert.Equal(t, score.Truth{Symptoms: s.truth.Symptoms, Places: s.truth.Places, LogsErrors: s.truth.LogsErrors}, s.truth, "%s is healthy", s.name)
 		}
 		assert.True(t, truth.Pages || truth.Warns || truth.PageWithin == 0, "%s has a deadline, but no page", s.name)
 		assert.True(t, !truth.Warns || !truth.Pages && truth.Subject != score.Subject{}, "%s: a warning needs a subject, and excludes a page", s.name)

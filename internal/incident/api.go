@@ -26,7 +26,7 @@ func ToAPI(i *Incident, now time.Time) api.Incident {
 		},
 		Subject: subject.ToAPI(i.Subject), ExplainedBy: subject.FindingToAPI(i.ExplainedBy()),
 		ClosedAt: api.TimeOf(i.ClosedAt), Reconstructed: i.Reconstructed, AlertKind: i.AlertKind, Abridged: i.IsAbridged,
-		Cause: i.Peak.Cause, SharedID: i.Peak.SharedID, AfterRepair: i.Peak.IsAfterRepair,
+		Cause: i.Peak.Cause, SharedID: i.Peak.SharedID, AfterRepair: i.Peak.IsAfterRepair, Evidence: i.Evidence,
 	}
 	out.Finding.Subject, out.Finding.Evidence = out.Subject, shortanswer.Join(i.Peak.Evidence, i.Peak.Alternatives)
 	for at, p := range i.Phases {
@@ -47,7 +47,7 @@ func FromAPI(i *api.Incident) *Incident {
 			Partitions: i.Impact.Partitions, Waiting: i.Impact.WaitingMessages, TimeLag: i.Impact.TimeLagMs,
 			Lost: i.Impact.LostMessages, Repeated: i.Impact.RepeatedMessages, Groups: i.Impact.Groups,
 		},
-		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind, IsAbridged: i.Abridged,
+		Reconstructed: i.Reconstructed, AlertKind: i.AlertKind, IsAbridged: i.Abridged, Evidence: i.Evidence,
 	}
 	if i.End != nil {
 		out.End = int64(*i.End)

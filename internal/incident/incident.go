@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
@@ -64,6 +65,9 @@ type Incident struct {
 	Phases []Phase `cbor:"Phases"`
 	Stalls []Stall `cbor:"Stalls,omitempty"`
 	Impact Impact  `cbor:"Impact"`
+
+	// Evidence holds the best rows since the onset, within evidence.MaxBytes. Those that describe a state are from the time of Peak.
+	Evidence []api.EvidenceRow `cbor:"Evidence,omitempty"`
 
 	// Reconstructed is set if the incident was derived from the logs afterward, without consumer lag.
 	Reconstructed bool `cbor:"Reconstructed,omitempty"`
@@ -231,6 +235,11 @@ func merge(first, earlier, latest *Incident) *Incident {
 	out := *latest
 	out.ID, out.Start, out.StartIsBound = first.ID, first.Start, first.StartIsBound
 	out.tell(earlier, latest)
+	if isLatestPeak := out.Peak.explanation() == latest.Peak.explanation() && out.Peak.Summary == latest.Peak.Summary; isLatestPeak {
+		out.Evidence = evidence.Merge(latest.Evidence, earlier.Evidence)
+	} else {
+		out.Evidence = evidence.Merge(earlier.Evidence, latest.Evidence)
+	}
 	out.Impact, out.Stalls = earlier.Impact.Max(latest.Impact), mergeStalls(earlier.Stalls, latest.Stalls)
 	out.SeenAt, out.Reconstructed = max(earlier.SeenAt, latest.SeenAt), earlier.Reconstructed && latest.Reconstructed
 	out.IsAbridged = earlier.IsAbridged && latest.IsAbridged

@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // Observation is one diagnosis of a subject.
@@ -79,6 +80,8 @@ type Symptom struct {
 	Impact Impact
 	// Current is the short answer at the time of the diagnosis. Unlike Parts, it includes the momentary parts.
 	Current shortanswer.Parts
+	// Rows is api.Finding.EvidenceRows.
+	Rows []api.EvidenceRow
 	// YieldsTo names the causes that would explain the finding better than it does, and that the diagnosis neither supports nor
 	// contradicts. An incident that has had one of them keeps it.
 	YieldsTo []string

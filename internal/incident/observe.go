@@ -180,7 +180,7 @@ func (o *Observation) record(s *Symptom, start int64) *Incident {
 	return &Incident{
 		ID: newID(o.About(), s.Problem, start), Group: o.Group, Subject: o.Subject, Partition: o.Partition, Problem: s.Problem,
 		Start: start, StartIsBound: s.SinceIsBound || s.Since == 0, SeenAt: o.At, LastEvent: s.Until,
-		Peak: s.Diagnosis, Phases: []Phase{s.phase(o.At)}, Impact: s.Impact, IsAbridged: o.IsAbridged,
+		Peak: s.Diagnosis, Phases: []Phase{s.phase(o.At)}, Impact: s.Impact, Evidence: s.Rows, IsAbridged: o.IsAbridged,
 		Unchecked: o.Unchecked[""] + o.Unchecked[s.Problem], UncheckedNames: o.uncheckedFor(s.Problem),
 	}
 }
@@ -223,7 +223,7 @@ func (o *Observation) extend(last *Incident, lead *Symptom) *Incident {
 	if isCurrent {
 		seen.LastEvent = 0
 	}
-	seen.Stalls, seen.IsAbridged = o.Stalls, o.IsAbridged
+	seen.Stalls, seen.Evidence, seen.IsAbridged = o.Stalls, lead.Rows, o.IsAbridged
 	return merge(last, last, &seen)
 }
 

@@ -79,9 +79,9 @@ type Finding struct {
 	// Comparison holds the scope, the change of members and the attempts of a stall or a crash loop. It is absent for other
 	// findings, and in a list of groups.
 	Comparison *Comparison `json:"comparison,omitempty" cbor:"-"`
-	// LogLines holds the unusual lines of the brokers' logs since the problem began, the strongest evidence first. It is absent for a group
-	// or a topic.
-	LogLines []LogLine `json:"logLines,omitempty" cbor:"-"`
+	// EvidenceRows holds what differs from normal around the problem, the strongest evidence first. It is absent for an informational
+	// finding, for a group's finding that another subject explains, and in a list of groups.
+	EvidenceRows []EvidenceRow `json:"evidenceRows,omitempty" cbor:"-"`
 	// ClientEvent is the position, counted from 1, of the event in the request's [ClientFacts] that the finding rests on.
 	ClientEvent int `json:"clientEvent,omitempty" cbor:"-"`
 	// Pods identifies the request's [PodFacts] that the leading cause or the next step rests on.

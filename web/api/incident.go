@@ -67,6 +67,8 @@ type Incident struct {
 	Phases []IncidentPhase `json:"phases"`
 	// Impact holds the highest values that were observed during the incident.
 	Impact IncidentImpact `json:"impact"`
+	// Evidence holds the best rows of evidence since the onset. It is present only with `evidence=true`, and in a report.
+	Evidence []EvidenceRow `json:"evidence,omitempty"`
 	// Reconstructed is true if the incident was derived from the logs afterward, without consumer lag.
 	Reconstructed bool `json:"reconstructed,omitempty"`
 	// AlertKind is the kind label of the incident's notifications. It is absent if none was sent.

@@ -202,6 +202,7 @@ func routes(s *schemas) []route {
 					"Include only incidents that reached this severity."),
 				queryParameter("ended", openapi3.NewBoolSchema(),
 					"Include only incidents that have an `end`."),
+				queryParameter("evidence", openapi3.NewBoolSchema(), "Include the evidence that each incident has kept."),
 			),
 			failures: invalid,
 		},
@@ -229,12 +230,25 @@ func routes(s *schemas) []route {
 			failures: invalid,
 		},
 		{
+			pattern: "GET /v1/evidence", id: "getEvidence", tag: "Cluster", response: api.EvidenceReport{},
+			summary:     "Get what differs from normal",
+			description: "By default, the evidence is about the whole cluster in the last 15 minutes.",
+			parameters: parameters{
+				stringParameter("group", "Include only this group."), brokerParameter, topicParameter, clusterParameter,
+				stringParameter("incident", "Select the period of this incident of the subject."),
+				timeParameter("at", "Select the 15 minutes on each side of this time, unless `incident` matches."),
+				timeParameter("since", "The start of the period."), timeParameter("until", "The end of the period."), utcOffsetParameter,
+				queryParameter("markdown", openapi3.NewBoolSchema(), "Include the document as Markdown."), localParameter,
+			},
+			failures: map[int]string{400: badParameter, 404: "`notFound`: the subject or the incident does not exist."},
+		},
+		{
 			pattern: "GET /v1/report", id: "getReport", tag: "Groups", response: api.Report{},
 			summary:     "Write an incident or a period as Markdown",
 			description: "By default, the report is about the group's latest incident or, without a group, about the last 24 hours.",
 			parameters: parameters{
 				stringParameter("group", "Include only this group."), stringParameter("incident", "The ID of one of its incidents."),
-				brokerParameter, clusterParameter,
+				brokerParameter, topicParameter, clusterParameter,
 				timeParameter("at", "Select its incident at this time, unless `incident` matches."),
 				timeParameter("since", "The start of the period."), timeParameter("until", "The end of the period."), localParameter,
 			},
@@ -273,8 +287,7 @@ func routes(s *schemas) []route {
 			summary: "Explain a rebalance in the words of the explain command",
 			parameters: parameters{
 				stringParameter("group", "The group ID.").WithRequired(true), epochParameter, idParameter,
-				queryParameter("utcOffset", openapi3.NewIntegerSchema().WithMin(-18*60).WithMax(18*60).WithDefault(0),
-					"The time zone for times in the text, in minutes ahead of UTC."),
+				utcOffsetParameter,
 				localParameter,
 			},
 			failures: map[int]string{400: badParameter, 404: "`notFound`: the group or rebalance does not exist."},
@@ -453,6 +466,9 @@ func eventStream(s *schemas) openapi3.Content {
 
 // These parameters select a subject other than a group.
 var (
-	brokerParameter  = queryParameter("broker", openapi3.NewInt32Schema().WithMin(0), "Select the broker with this ID.")
+	brokerParameter    = queryParameter("broker", openapi3.NewInt32Schema().WithMin(0), "Select the broker with this ID.")
+	topicParameter     = stringParameter("topic", "Select the topic with this name.")
+	utcOffsetParameter = queryParameter("utcOffset", openapi3.NewIntegerSchema().WithMin(-18*60).WithMax(18*60).WithDefault(0),
+		"The offset from UTC, in minutes, of the times in the text.")
 	clusterParameter = queryParameter("cluster", openapi3.NewBoolSchema(), "Select the cluster.")
 )

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
@@ -188,6 +189,20 @@ func (o *Observation) link(view string, params url.Values) string {
 		return o.UIURL + "#/" + view
 	}
 	return o.UIURL + "#/" + view + "?" + params.Encode()
+}
+
+// linkToIncident returns the URL of an incident with its evidence. The ID can change when two records are merged, so it has the start too.
+func (o *Observation) linkToIncident(i *incident.Incident) string {
+	params := url.Values{"id": {i.ID}, "at": {strconv.FormatInt(i.Start, 10)}}
+	params.Set(i.About().Parameter())
+	return o.link("incident", params)
+}
+
+// linkToEvidence returns the URL of the current evidence about a subject.
+func (o *Observation) linkToEvidence(id subject.ID) string {
+	params := url.Values{}
+	params.Set(id.Parameter())
+	return o.link("evidence", params)
 }
 
 // timeOf converts Unix milliseconds to a time. 0 means unknown in both forms.

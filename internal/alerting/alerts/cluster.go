@@ -83,7 +83,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 		SentKinds:   map[string]string{s.Severity: s.Kind},
 		CurrentKind: s.Kind, Subject: d.Subject, Brokers: s.Brokers, Severity: s.Severity, Confidence: s.Confidence, Place: s.Place,
 		Answer: s.Current, Explain: "kraftside explain " + d.Subject.Arguments(),
-		URL: o.link("cluster", nil), ManualURL: kind.ManualURL(),
+		URL: o.linkToEvidence(d.Subject), ManualURL: kind.ManualURL(),
 		Since: timeOf(s.Since), MinDuration: time.Duration(min(kind.Alerting().Delay(severity), s.OpensAfter)) * time.Millisecond,
 		Pending: time.Duration(s.Pending) * time.Millisecond,
 	}
@@ -104,7 +104,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 		a.Brokers = brokersLostWithQuorum(all)
 	}
 	if s.Incident != nil {
-		a.Incident = s.Incident.ID
+		a.Incident, a.URL = s.Incident.ID, o.linkToIncident(s.Incident)
 	}
 	if affected := wording.AffectedGroups(s.Groups, s.MoreGroups); affected != "" {
 		a.Others = " " + affected

@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/url"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/alerting/notify"
@@ -123,7 +122,7 @@ func (o *Observation) findingAlert(d *incident.Observation, s *incident.Symptom,
 	}
 	if open != nil {
 		a.Incident, a.Kind = open.ID, cmp.Or(firingKind, open.AlertKind, s.Kind)
-		a.URL = o.link("incident", url.Values{"group": {d.Group}, "id": {open.ID}, "at": {strconv.FormatInt(open.Start, 10)}})
+		a.URL = o.linkToIncident(open)
 	}
 	if group.PodsMayExplain(diagnose.Kind(s.Kind), s.Cause, rootcause.Place(s.Place)) && o.mayRunInPods(d.Group, a.Labels) {
 		a.Explain += " --pods"

@@ -53,7 +53,7 @@ func leadingProblem(v *pipeline.View, checker *diagnose.Checker, g *pipeline.Gro
 	if len(found) == 0 || found[0].Severity == diagnose.Info {
 		return one, false
 	}
-	one = api.GroupFinding{Group: g.ID, Finding: newFinding(&found[0])}
+	one = api.GroupFinding{Group: g.ID, Finding: Finding(&found[0])}
 	abridge(&one.Finding, false)
 	if l := checker.Lag(g); l != nil {
 		one.LagMessages = max(l.Messages, 0)

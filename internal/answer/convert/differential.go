@@ -26,7 +26,7 @@ func newDifferential(r *rootcause.Result) *api.Differential {
 
 // abridge removes what only the answer about a single subject shows. The verdicts on the possible causes are most of a finding's size.
 func abridge(f *api.Finding, keepsCandidates bool) {
-	f.Parts, f.Comparison = nil, nil
+	f.Parts, f.Comparison, f.EvidenceRows = nil, nil, nil
 	if f.Differential != nil && !keepsCandidates {
 		f.Differential.Candidates = nil
 	}

@@ -24,11 +24,11 @@ func Diagnosis(r diagnose.Report) *api.Diagnosis {
 		d.UncheckedConditions = append(d.UncheckedConditions, api.UncheckedCondition(u))
 	}
 	for i := range r.Findings {
-		d.Findings[i] = newFinding(&r.Findings[i])
+		d.Findings[i] = Finding(&r.Findings[i])
 		d.Findings[i].Exception = r.Findings[i].Exception
 	}
 	for i := range r.Related[:min(len(r.Related), api.MaxRelated)] {
-		d.Related = append(d.Related, api.RelatedFinding{Finding: newFinding(&r.Related[i])})
+		d.Related = append(d.Related, api.RelatedFinding{Finding: Finding(&r.Related[i])})
 	}
 	return d
 }
@@ -42,17 +42,18 @@ func BriefDiagnosis(r diagnose.Report, keepsCandidates bool) *api.Diagnosis {
 	}
 	for i := range d.Related {
 		abridge(&d.Related[i].Finding, false)
-		d.Related[i].AffectedGroups, d.Related[i].LogLines = nil, nil
+		d.Related[i].AffectedGroups = nil
 	}
 	return d
 }
 
-func newFinding(f *diagnose.Finding) api.Finding {
+// Finding converts a finding to its API form.
+func Finding(f *diagnose.Finding) api.Finding {
 	out := f.Statement()
 	out.Subject, out.Partitions, out.Members, out.AffectedGroups = subject.ToAPI(f.Subject), f.Partitions, f.Members, newAffectedGroups(f)
 	out.Since, out.SinceIsBound, out.Messages, out.Background = api.TimeOf(f.Since), f.SinceIsBound, newMessageCount(f), f.Background
 	out.Differential, out.Comparison, out.PlaceEvidence = newDifferential(f.Differential), newComparison(f.Comparison), f.PlaceEvidence
-	out.LogLines = f.LogLines
+	out.EvidenceRows = f.EvidenceRows
 	out.ClientEvent, out.Pods, out.Notification, out.ManualURL = f.ClientEvent, PodReference(f.Pods), ignoredByRule(f), f.Kind.ManualURL()
 	return out
 }

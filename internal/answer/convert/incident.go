@@ -8,9 +8,9 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// Incident converts an incident to its API form as of now.
+// Incident converts an incident to its API form as of now, without its evidence.
 func Incident(i *incident.Incident, now time.Time) api.Incident {
 	out := incident.ToAPI(i, now)
-	out.Finding.ManualURL = diagnose.Kind(out.Finding.Kind).ManualURL()
+	out.Finding.ManualURL, out.Evidence = diagnose.Kind(out.Finding.Kind).ManualURL(), nil
 	return out
 }

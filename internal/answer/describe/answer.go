@@ -8,6 +8,7 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/diagnose/group"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -95,8 +96,8 @@ func describeFinding(a *api.Answer, g *api.Group, f *api.Finding, date shortansw
 	a.Where, a.Why, a.Exception = humanize.Escape(s.Where), humanize.Escape(s.Why), humanize.Escape(f.Exception)
 	a.Next, a.Command, a.NotSent = humanize.Escape(s.Next), humanize.Escape(s.Command), WhyNotSent(f)
 	a.Effects = humanize.Escape(s.Effects)
-	if len(f.LogLines) > 0 && f.LogLines[0].Leads {
-		a.Quote = f.LogLines[0].UntrustedText
+	if row := evidence.Leader(f.EvidenceRows); row != nil {
+		a.Quote = row.UntrustedText
 	}
 }
 

@@ -1,8 +1,6 @@
 package describe
 
 import (
-	"cmp"
-
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -31,5 +29,5 @@ func what(f *api.Finding, date shortanswer.Dating) string {
 
 // datingOf words times relative to a clock's reference time.
 func datingOf(clock humanize.Clock) shortanswer.Dating {
-	return shortanswer.Ago(cmp.Or(clock.End, clock.Now).UnixMilli())
+	return shortanswer.Ago(clock.Reference().UnixMilli())
 }

@@ -22,7 +22,7 @@ func WithRecentIncident(headline string, clock humanize.Clock, incidents []api.I
 
 // recentIncident returns a sentence about the last critical incident that ended in the last hour, or "".
 func recentIncident(clock humanize.Clock, incidents []api.Incident) string {
-	since := api.Time(cmp.Or(clock.End, clock.Now).Add(-time.Hour).UnixMilli())
+	since := api.Time(clock.Reference().Add(-time.Hour).UnixMilli())
 	var latest *api.Incident
 	others := -1
 	for at := range incidents {

@@ -14,7 +14,10 @@ const LabelWidth = 9
 
 // Print renders sections for a terminal.
 func Print(t *display.Text, sections ...api.Section) {
-	for _, s := range sections {
+	for i, s := range sections {
+		if i > 0 && s.State != "" {
+			t.Printf("\n")
+		}
 		switch {
 		case s.State != "":
 			PrintHeadline(t, s.State, s.Headline)
@@ -24,6 +27,8 @@ func Print(t *display.Text, sections ...api.Section) {
 		case s.Headline != "":
 			t.Printf("\n")
 			t.Sentence(t.Bold(s.Title)+"  ", s.Headline, LabelWidth)
+		case s.Title != "" && len(t.Bytes()) == 0:
+			t.Printf("%s\n", t.Bold(s.Title))
 		case s.Title != "":
 			t.Printf("\n%s\n", t.Bold(s.Title))
 		}

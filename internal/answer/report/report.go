@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/answer/document"
+	"github.com/kraftside/kraftside/internal/answer/evidencedoc"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -20,7 +22,7 @@ type Facts struct {
 	Cluster string
 	// Group starts with the group's ID, or is nil for a report on all groups.
 	Group []string
-	// Subject is what the report is about if that is a broker or the cluster, and otherwise a group's ID.
+	// Subject is what the report is about if that is a broker, a topic or the cluster, and otherwise a group's ID.
 	Subject subject.ID
 	// Total is the number of incidents in the period, including those that the report does not describe.
 	Total int
@@ -37,7 +39,7 @@ type Facts struct {
 }
 
 // stamp names the zone each time, because a time that is copied to --at would otherwise be read as local.
-func stamp(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateTime + " MST") }
+var stamp = shortanswer.Stamp
 
 func bounded(at api.Time, isBound bool) string {
 	if isBound {
@@ -75,10 +77,23 @@ func (f *Facts) Document() *api.Document {
 		if !f.IsIncident {
 			s.Title = fmt.Sprint("Incident ", n+1)
 		}
-		sections = append(sections, s, api.Section{Parts: document.Filled(document.Text("Incident ID", i.ID))})
+		sections = append(sections, s, api.Section{Parts: document.Filled(document.Text("Incident ID", i.ID))}, f.evidence(n))
 	}
 	sections = append(sections, f.timeline(), api.Section{Parts: document.Filled(document.Text("Limits", f.limits()...))})
 	return &api.Document{Sections: slices.DeleteFunc(sections, func(s api.Section) bool { return s.Title+s.State == "" && len(s.Parts) == 0 })}
+}
+
+// evidence returns the rows of an incident that its section does not have. A report on a period has only the best ones.
+func (f *Facts) evidence(n int) (s api.Section) {
+	const inPeriod = 3
+	rows := slices.DeleteFunc(slices.Clone(f.Incidents[n].Evidence), func(r api.EvidenceRow) bool { return r.Kind == evidence.Cause })
+	if !f.IsIncident {
+		rows = rows[:min(len(rows), inPeriod)]
+	} else if len(rows) > 0 {
+		s.Title = "Evidence"
+	}
+	s.Parts = evidencedoc.Parts(rows, stamp)
+	return s
 }
 
 func (f *Facts) limits() (sentences []string) {

@@ -94,7 +94,7 @@ var _ = declare("the broker log status", withSources, func(s *Sidecar, _ context
 const digestInterval = 5 * time.Second
 
 var _ = declare("the broker log digest", withSources, func(s *Sidecar, _ context.Context) *schedule.Measurement {
-	if s.brokerLog == nil || s.node == kafka.NoNode {
+	if s.brokerLog == nil {
 		return nil
 	}
 	take := func(context.Context) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kraftside/kraftside/internal/answer/describe"
 	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/facts/clientfacts"
 	"github.com/kraftside/kraftside/internal/logs/applog"
@@ -19,6 +20,9 @@ func (e *Explanation) addClientLog(clock humanize.Clock) {
 	a, log := e.Answer, e.ClientLog
 	if log == nil {
 		return
+	}
+	if log.HasLog { // the quote is now the application's
+		a.Quote = nil
 	}
 	switch a.LogNotes = log.Notes; {
 	case log.Lead != nil:
@@ -36,8 +40,18 @@ func (e *Explanation) addClientLog(clock humanize.Clock) {
 		a.Log = "No repeating error was found that began with the problem. That excludes nothing."
 	}
 	e.qualifyByLog()
+	e.leadWithQuote(clock)
 	if len(log.Threads) > 0 {
 		a.Stack = describeThread(&log.Threads[0], log.HasSeveralSources)
+	}
+}
+
+// leadWithQuote drops the suspects if the answer quotes a line that began with the problem.
+func (e *Explanation) leadWithQuote(clock humanize.Clock) {
+	f, log := e.Diagnosis.Problem(), e.ClientLog
+	fits := log.Lead != nil && log.Lead.FitsProblem || log.Lead == nil && len(log.Quotes) > 0 && (log.Quotes[0].IsLinked || log.Quotes[0].FitsProblem)
+	if f != nil && fits && describe.HasOnlySuspects(f) && f.ClientEvent == 0 {
+		e.Answer.Why = describe.ReasonWith(f, "", clock)
 	}
 }
 

@@ -2,183 +2,107 @@ package answer
 
 import (
 	"slices"
-	"strings"
 
-	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/answer/document"
+	"github.com/kraftside/kraftside/internal/answer/evidencedoc"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
-	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// evidence prints the output of -o wide: the answer, the facts behind it, and last the suspects. For a group without a problem, it
-// ends with the incidents and the last rebalance instead.
-func (e *Explanation) evidence(t *display.Text) {
-	a, lead := *e.Answer, e.Diagnosis.Problem()
-	if lead == nil && len(e.Rebalances) > 0 {
-		a.Rebalance = nil
-	}
-	e.printParts(t, &a)
-	t.Names = e.podNames()
-	if e.Now != nil {
-		e.facts(t, lead)
-		e.timeline(t)
-		if lead != nil {
-			attempts(t, lead.Comparison)
-		}
-		partitionEvidence(t, e.Now, lead)
-	}
-	t.Names = nil // quotes stay as they are
-	e.workload(t)
-	e.clientLog(t)
-	t.Names = e.podNames()
-	if lead == nil {
-		e.history(t)
-		return
-	}
-	if e.BrokerLog != nil {
-		e.brokerLog(t)
-	}
-	suspects(t, lead.Differential)
-	t.Printf("\n%s\n", t.Dim("More: --last 5 for rebalances; -o json for every check; "+shortanswer.Help(lead.Kind)))
+// Evidence is the output of `evidence`.
+type Evidence struct {
+	api.EvidenceReport
+	Scope `json:"-"`
 }
 
-// podNames returns what replaces hosts with the names of their pods, or nil.
-func (e *Explanation) podNames() *strings.Replacer {
-	if e.Workload == nil {
-		return nil
-	}
-	return e.Workload.Names()
-}
+// Text prints the document.
+func (e *Evidence) Text(t *display.Text) { document.Print(t, e.Document.Sections...) }
 
-// facts prints what is known about the group and its leading problem, which may be nil.
-func (e *Explanation) facts(t *display.Text, lead *api.Finding) {
-	g := e.Now
-	p := titled(t, "Evidence")
-	if lead != nil {
-		p.add("Onset", onsetText(t, lead))
-		if c := lead.Comparison; c != nil {
-			p.addNew("Scope", humanize.Escape(c.Scope))
-			p.addNew("Change", humanize.Escape(c.Change))
-			p.addNew("Since", humanize.Escape(c.Outcome))
-		}
-		p.addNew("Facts", humanize.Escape(shortanswer.Join(lead.Evidence, lead.PlaceEvidence)))
-		p.addNew("", furtherCauses(lead.Differential))
-		p.add("Rates", e.Onset.describeRates(t))
-	}
-	p.addFindings(g)
-	cells := headCells(t, g)
-	if !g.ClientLibraryUnconfirmed || g.Framework != nil {
-		cells = append(cells, library(g)...)
-	}
-	p.add("Group", strings.Join(cells, "; "))
-	p.addHabits(g)
-	if lead != nil {
-		p.add("Phases", e.phases(t)...)
-		p.add("Before", e.earlierIncidents(t)...)
+// Warn implements Qualified. The document says itself what it lacks.
+func (e *Evidence) Warn(t *display.Text) {
+	if len(e.Problems) == 0 || t.Wide {
+		e.Scope.Warn(t)
 	}
 }
 
-func onsetText(t *display.Text, f *api.Finding) string {
-	switch {
-	case f.Since == nil:
-		return ""
-	case f.SinceIsBound:
-		return t.Second(int64(*f.Since)) + " or earlier"
+// AddRows adds rows to the first problem of a subject, or else to the other observations.
+func (e *Evidence) AddRows(of subject.ID, rows []api.EvidenceRow) {
+	list := &e.Rows
+	if i := slices.IndexFunc(e.Problems, func(p api.EvidenceProblem) bool { return evidencedoc.SubjectOf(&p) == of }); i >= 0 {
+		list = &e.Problems[i].Rows
 	}
-	return t.Second(int64(*f.Since))
+	*list = append(*list, rows...)
 }
 
-// addFindings adds the findings that the answer has not mentioned, and the checks that could not run.
-func (p *parts) addFindings(g *api.Group) {
-	if g.Diagnosis == nil {
-		return
+// AddNotes says what the user's files and pods do not cover. seen lists the phrases of api.EvidenceReport.NotSeen that they make untrue.
+func (e *Evidence) AddNotes(notes []string, seen ...string) {
+	e.NotSeen = slices.DeleteFunc(e.NotSeen, func(phrase string) bool { return slices.Contains(seen, phrase) })
+	e.Normal = slices.DeleteFunc(e.Normal, func(phrase string) bool { return slices.Contains(seen, phrase) })
+	for _, note := range notes {
+		e.Rows = append(e.Rows, evidence.State(evidence.Facts, note, note, evidence.FoundScore).EvidenceRow)
 	}
-	var lines []string
-	lead := g.Diagnosis.Problem()
-	for i := range g.Diagnosis.Findings {
-		f := &g.Diagnosis.Findings[i]
-		if isOmitted := lead != nil && (f == lead || f.Background); !isOmitted {
-			lines = append(lines, p.describeOther(f))
+}
+
+// Finish lays out the evidence again, with the logs that could not be read.
+func (e *Evidence) Finish(unread []string, clock humanize.Clock) {
+	e.AddUnreadLogs(nil, unread)
+	e.EvidenceReport.Missing = e.Scope.Missing
+	e.NotSeen = append(e.NotSeen, unread[:min(len(unread), 1)]...)
+	evidencedoc.Finish(&e.EvidenceReport, clock)
+}
+
+// ApplicationRows returns what a group's logs, thread dumps and pods say, and the causes that they support.
+func (e *Explanation) ApplicationRows(clock humanize.Clock) (rows []api.EvidenceRow) {
+	add := func(kind, text string, score int, quotes ...string) {
+		row := evidence.State(kind, text, text, score).EvidenceRow
+		if row.UntrustedText = quotes; text != "" {
+			rows = append(rows, row)
 		}
 	}
-	p.add("Also", lines...)
-	if unchecked := describe.NotChecked(g.Diagnosis); unchecked != "" && lead != nil { // any other answer names them
-		p.add("Note", "Not checked: "+unchecked+".")
+	if f := e.Diagnosis.Problem(); f != nil {
+		rows = slices.DeleteFunc(slices.Clone(f.EvidenceRows), func(r api.EvidenceRow) bool { return r.Kind != evidence.Cause })
 	}
-}
-
-// describeOther returns what has not been said about a finding other than the leading problem.
-func (p *parts) describeOther(f *api.Finding) string {
-	short := describe.Finding(f, p.t.Clock)
-	details := f.Evidence
-	if f.Severity != "info" {
-		details = shortanswer.Join(details, short.Next)
-	}
-	details = p.unsaid(humanize.Escape(details))
-	if p.hasSaid(humanize.Escape(short.What)) {
-		return details
-	}
-	return shortanswer.Join(bySeverity(p.t, humanize.Name(f.Severity), f)+": "+humanize.Escape(f.Summary)+".", details)
-}
-
-// addHabits adds what is normal for the group, and what the group rules expect of it.
-func (p *parts) addHabits(g *api.Group) {
-	lines := describe.Group(g, p.t)
-	// The restarts of a crash loop look like the runs of a job, so they distort the habit.
-	isInCrashLoop := g.Diagnosis != nil && slices.ContainsFunc(g.Diagnosis.Findings, func(f api.Finding) bool { return f.Kind == "crashLoop" })
-	if lines.Usually != "" && !isInCrashLoop && !p.hasSaid("It usually ") { // a finding quotes the habit that matters
-		p.add("Habit", "It usually "+lines.Usually+".")
-	}
-	p.add("Rules", ruleLines(g)...)
-	if lines.NotVisible != "" {
-		p.add("Note", "Not visible: "+lines.NotVisible+".")
-	}
-}
-
-// phases returns a line for each ongoing incident whose kind of finding has changed.
-func (e *Explanation) phases(t *display.Text) (lines []string) {
-	for at := range e.Incidents {
-		i := &e.Incidents[at]
-		var steps []string
-		for _, p := range slices.CompactFunc(slices.Clone(i.Phases), func(a, b api.IncidentPhase) bool { return a.Kind == b.Kind }) {
-			steps = append(steps, kindText(p.Kind)+" seen at "+timeOfDay(t, p.At))
+	if log := e.ClientLog; log != nil {
+		const maxOfEach, step = 3, 10 // their own order stays, and they alternate with the cluster's rows
+		for i := range log.Quotes[:min(len(log.Quotes), maxOfEach)] {
+			add(evidence.Log, describeQuote(clock, &log.Quotes[i], log), evidence.FoundScore-step*i, log.Quotes[i].Lines...)
 		}
-		if i.Ongoing && len(steps) > 1 {
-			lines = append(lines, strings.Join(steps, ", "))
+		if len(log.Quotes) == 0 && log.Older != nil {
+			add(evidence.Log, describeOlder(clock, log), evidence.StateScore, log.Older.Lines...)
+		}
+		for i, shown := 0, 0; i < len(log.Patterns) && shown < maxOfEach; i++ {
+			if p := &log.Patterns[i]; !p.IsQuoted {
+				add(evidence.Log, describePattern(clock, p, log)+".", evidence.ComparisonScore-step*shown, patternLines(p)...)
+				shown++
+			}
+		}
+		for i := range log.Threads {
+			add(evidence.Stack, describeThread(&log.Threads[i], log.HasSeveralSources), evidence.FoundScore-step*i)
 		}
 	}
-	return lines
+	if r := e.Workload; r != nil && r.NotUsed != "" {
+		add(evidence.Pods, "Not used: "+r.NotUsed+".", evidence.FoundScore)
+	} else if r != nil {
+		add(evidence.Pods, r.Title()+": "+r.State, evidence.FoundScore)
+		for _, event := range r.Events {
+			score := evidence.Score(evidence.Unusual, evidence.Named, int64(event.At), e.onset(clock))
+			rows = append(rows, evidence.Event(evidence.Pods, int64(event.At), event.Text, event.Text, score).EvidenceRow)
+		}
+	}
+	return rows
 }
 
-// earlierIncidents returns a line for each of the latest incidents that are over.
-func (e *Explanation) earlierIncidents(t *display.Text) (lines []string) {
-	for at := range e.Incidents {
-		i := &e.Incidents[at]
-		if i.Ongoing {
-			continue
-		}
-		line := timeOfDay(t, i.Start) + ": " + describe.Story(i) + "."
-		if i.Cause != "" {
-			line = shortanswer.Join(line, humanize.Escape(describe.IncidentAnswer(i).Why))
-		}
-		lines = append(lines, line)
+// onset returns when the group's problem began or, if that is unknown, the present.
+func (e *Explanation) onset(clock humanize.Clock) int64 {
+	if f := e.Diagnosis.Problem(); f != nil && f.Since != nil {
+		return int64(*f.Since)
 	}
-	if more := len(lines) - maxIncidents; more > 0 {
-		lines = append(lines[:maxIncidents], "and "+humanize.Count(more, "more incident"))
+	if e.Past != nil {
+		onset, _ := e.PastProblem()
+		return int64(onset)
 	}
-	return lines
-}
-
-// timeOfDay formats a time for a table. It omits the zone, which the onset has, and the date of the day on which the data ends.
-func timeOfDay(t *display.Text, at api.Time) string {
-	clock := t.Clock
-	if !clock.End.IsZero() {
-		clock.Now = clock.End
-	}
-	text := clock.Second(int64(at))
-	if zone := strings.LastIndexByte(text, ' '); zone > 0 {
-		return text[:zone]
-	}
-	return text
+	return clock.Reference().UnixMilli()
 }

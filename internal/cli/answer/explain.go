@@ -40,9 +40,6 @@ type Explanation struct {
 	LogOnly bool `json:"logOnly,omitempty"`
 	// Workload holds what Kubernetes says. It is absent without --pods.
 	Workload *workload.Report `json:"workload,omitempty"`
-	// Onset holds the changes and the traffic around the start of the leading problem. It is absent if there is no problem, and with
-	// --watch or flags that select rebalances.
-	Onset *Onset `json:"onset,omitempty"`
 	// Past is set instead of Diagnosis with --at or --until.
 	Past *Past `json:"past,omitempty"`
 	// Now is the current state of the group, or nil if the group no longer exists.

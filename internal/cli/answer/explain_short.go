@@ -35,7 +35,11 @@ var shortenings = []func(a, short *api.Answer){
 	func(a, _ *api.Answer) { a.Also = a.Also[:min(len(a.Also), 1)] },
 	func(a, short *api.Answer) { a.Where = short.Where },
 	func(a, _ *api.Answer) { a.Rebalance = nil },
-	func(a, short *api.Answer) { a.Why, a.Owners = short.Why, nil },
+	func(a, short *api.Answer) {
+		if a.Owners = nil; !strings.HasPrefix(a.Why, shortanswer.NotProven) || strings.HasPrefix(short.Why, shortanswer.NotProven) {
+			a.Why = short.Why // unless it would bring back the suspects that a quote has replaced
+		}
+	},
 	func(a, _ *api.Answer) { a.LogNotes = a.LogNotes[max(0, len(a.LogNotes)-1):] },
 	func(a, _ *api.Answer) { a.Quote = a.Quote[:min(len(a.Quote), 1)] },
 	func(a, short *api.Answer) { a.NotChecked = short.NotChecked },

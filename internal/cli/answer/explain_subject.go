@@ -20,8 +20,8 @@ type SubjectExplanation struct {
 	Signals   []api.Signal      `json:"signals,omitempty"`
 	// Pod is present for a broker with --pods.
 	Pod *workload.BrokerPod `json:"pod,omitempty"`
-	// LogLines holds the unusual lines of the logs that the user has passed, and of the pods.
-	LogLines []api.LogLine `json:"logLines,omitempty"`
+	// LogRows holds the unusual lines of the logs that the user has passed, and of the pods.
+	LogRows []api.EvidenceRow `json:"logRows,omitempty"`
 	Scope
 }
 
@@ -70,7 +70,7 @@ func (e *SubjectExplanation) Text(t *display.Text) {
 		p.add("Pods", e.Answer.Pods)
 		p.print(document.Quoted("Log", e.Answer.Log, e.Answer.Quote...))
 	}
-	e.logLines(t)
+	e.events(t)
 	signalTable(t, e.Signals)
 	common.incidents(t)
 }

@@ -3,17 +3,16 @@ package answer
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
-	"github.com/kraftside/kraftside/internal/answer/document"
+	"github.com/kraftside/kraftside/internal/answer/evidencedoc"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/logs/logdigest"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
-	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -66,16 +65,8 @@ func (e *SubjectExplanation) AddLogs(digests []*logdigest.Digest, clock humanize
 	if id := subject.FromAPI(&e.Subject); id.Kind == subject.Broker {
 		q.Nodes = []kafka.NodeID{id.NodeID()}
 	}
-	for _, d := range digests {
-		q.Until = max(q.Until, d.Covered.Last)
-		if d.Node != kafka.NoNode {
-			d.Name = fmt.Sprint("node ", d.Node)
-		}
-	}
-	a, now := &e.Answer, clock.Now
-	if !clock.End.IsZero() {
-		now = clock.End
-	}
+	q.Until = nameNodes(digests)
+	a, now := &e.Answer, clock.Reference()
 	isStale := q.Until != 0 && q.Until < q.Onset-logdigest.Lead
 	switch {
 	case isStale:
@@ -87,20 +78,22 @@ func (e *SubjectExplanation) AddLogs(digests []*logdigest.Digest, clock humanize
 	if q.Nodes != nil && !slices.ContainsFunc(digests, mayBeOwn) {
 		a.LogNotes = append(a.LogNotes, fmt.Sprintf("None of the logs is from node %d itself.", q.Nodes[0]))
 	}
-	switch e.LogLines = logdigest.Lines(logdigest.Rank(digests, q), withText); {
-	case len(e.LogLines) > 0 && e.LogLines[0].Leads:
-		e.quote(&e.LogLines[0], clock)
+	rows := evidence.OfLogs(logdigest.Rank(digests, q), withText)
+	switch e.LogRows = evidence.ToAPI(rows); {
+	case len(rows) > 0 && rows[0].Lead != "":
+		e.LogRows[0].Leads = true
+		e.quote(&e.LogRows[0], clock)
 		if e.problem() == nil && !isStale && (a.State == api.NoProblemSeen || a.State == "info") {
 			a.State, a.What = "unknown", a.What+" The logs report a failure."
 		}
-	case len(e.LogLines) > 0 && a.Log == "":
+	case len(rows) > 0 && a.Log == "":
 		a.Log = "-o wide shows some unusual lines, which have ended or are weak evidence."
 	}
 }
 
 // quote puts a line in the place of the reason, unless a cause is proven.
-func (e *SubjectExplanation) quote(line *api.LogLine, clock humanize.Clock) {
-	a, f, sentence := &e.Answer, e.problem(), describeLogLine(line, clock)
+func (e *SubjectExplanation) quote(line *api.EvidenceRow, clock humanize.Clock) {
+	a, f, sentence := &e.Answer, e.problem(), shortanswer.Stamped(clock.Second).Finish(evidence.Sentence(line))
 	switch {
 	case f == nil:
 		a.Log = sentence
@@ -109,19 +102,9 @@ func (e *SubjectExplanation) quote(line *api.LogLine, clock humanize.Clock) {
 	case describe.HasProvenCause(f):
 		a.Log = sentence
 	default:
-		a.Why = shortanswer.Join(describe.ReasonWithoutGuesses(f, clock), sentence)
+		a.Why = describe.ReasonWith(f, sentence, clock)
 	}
 	a.Quote = line.UntrustedText
-}
-
-func describeLogLine(line *api.LogLine, clock humanize.Clock) string {
-	sentence := wording.LogLine(line, func(at int64) string { return "at " + clock.Second(at) })
-	for _, source := range []string{"node ", "broker ", "brokers ", "standard input "} { // a file's name keeps its case
-		if strings.HasPrefix(sentence, source) {
-			return strings.ToUpper(sentence[:1]) + sentence[1:]
-		}
-	}
-	return sentence
 }
 
 // AddLastRuns quotes what a broker's log says about its last runs, which the table of known messages makes more certain than a ranking.
@@ -144,20 +127,13 @@ func (e *SubjectExplanation) AddLastRuns(log readings.Log) {
 	a.Quote = []string{humanize.Escape(f.Exception)}
 }
 
-// logLines prints the ranked lines of the user's logs, or else the sidecars' lines.
-func (e *SubjectExplanation) logLines(t *display.Text) {
-	lines := e.LogLines
-	if f := e.problem(); lines == nil && f != nil {
-		lines = f.LogLines
+// events prints the changes, the signals and the log lines of the problem's evidence, with the lines of the user's logs.
+func (e *SubjectExplanation) events(t *display.Text) {
+	rows := slices.Clone(e.LogRows)
+	if f := e.problem(); f != nil {
+		rows = append(rows, slices.DeleteFunc(slices.Clone(f.EvidenceRows), evidence.IsState)...)
 	}
-	if len(lines) == 0 {
-		return
-	}
-	t.Printf("\n%s\n", t.Bold("Unusual log lines (untrusted text)"))
-	p := parts{t: t, begun: true}
-	for i := range lines {
-		p.print(document.Quoted("", describeLogLine(&lines[i], t.Clock), lines[i].UntrustedText...))
-	}
+	titled(t, "Evidence").print(evidencedoc.Parts(evidence.Limit(rows), t.Second)...)
 }
 
 // AddUnreadLogs makes a result incomplete, because the user has asked it to cover logs that could not be read. a may be nil.

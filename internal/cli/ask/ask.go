@@ -63,7 +63,7 @@ type Config struct {
 type Client struct {
 	measuresTopics bool // see MeasureTopics
 
-	evidence evidence
+	evidence postedEvidence
 	config   Config
 	servers  []*server
 	http     http.Client

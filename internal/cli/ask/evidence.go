@@ -1,29 +1,31 @@
 package ask
 
 import (
-	"encoding/json"
+	"context"
+	"strconv"
+	"time"
 
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// evidence is what the later calls of Group and Rebalances send along. They must all be about the same group.
-type evidence struct {
-	api.GroupEvidence
-	// These are the bodies of the two requests, or nil.
-	forGroup, forRebalances []byte
-}
-
-// UseBrokerLog adds the events of the brokers' logs to the evidence.
-func (c *Client) UseBrokerLog(log *api.BrokerLog) (err error) {
-	c.evidence.Events = log.Events
-	c.evidence.forRebalances, err = json.Marshal(log)
-	c.evidence.forGroup = c.evidence.forRebalances
-	return err
-}
-
-// UseApplicationFacts adds what the application's logs and pods say to the evidence. Either may be nil. Call it after UseBrokerLog.
-func (c *Client) UseApplicationFacts(client *api.ClientFacts, pods *api.PodFacts) (err error) {
-	c.evidence.Client, c.evidence.Pods = client, pods
-	c.evidence.forGroup, err = json.Marshal(c.evidence.GroupEvidence)
-	return err
+// Evidence returns the evidence of the server that knows the most, because rankings cannot be merged. Its text has the zone of now.
+func (c *Client) Evidence(ctx context.Context, which Past, now time.Time) (best *api.EvidenceReport, err error) {
+	if err := c.checkSameCluster(ctx); err != nil {
+		return nil, err
+	}
+	q := which.values()
+	_, offset := now.Zone()
+	q.Set("utcOffset", strconv.Itoa(offset/60))
+	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.EvidenceReport, error) {
+		e := new(api.EvidenceReport)
+		_, err := c.get(ctx, s, "/evidence", q, e)
+		return e, err
+	}))
+	gaps := func(e *api.EvidenceReport) int { return len(e.Missing) + len(e.NotCurrent) }
+	for _, e := range all {
+		if best == nil || gaps(e) < gaps(best) {
+			best = e
+		}
+	}
+	return best, err
 }

@@ -13,7 +13,7 @@ import (
 // Past selects a part of the history. Zero fields select the server's defaults.
 type Past struct {
 	Group            *string    // a group ID can be empty
-	Subject          subject.ID // a broker or the cluster, instead of Group
+	Subject          subject.ID // a broker, a topic or the cluster, instead of Group
 	Incident         string
 	At, Since, Until time.Time
 }
@@ -45,22 +45,6 @@ func (c *Client) Lag(ctx context.Context, which Past) ([]api.LagSpan, error) {
 		return h.Spans, err
 	}))
 	return merge.LagSpans(lists...), err
-}
-
-// Rates returns a group's traffic during about the last hour, oldest first, from the server that has measured the most of it.
-func (c *Client) Rates(ctx context.Context, group string) (longest []api.RateSpan, err error) {
-	q := url.Values{"group": {group}, "detail": {"true"}}
-	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.LagDetail, error) {
-		var h api.LagHistory
-		_, err := c.get(ctx, s, "/lag", q, &h)
-		return h.Detail, err
-	}))
-	for _, detail := range all {
-		if detail != nil && len(detail.Rates) > len(longest) {
-			longest = detail.Rates
-		}
-	}
-	return longest, err
 }
 
 // Report returns the report of the server that reaches the most peers, because texts cannot be merged.

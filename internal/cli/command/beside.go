@@ -57,6 +57,10 @@ func (f *explainFlags) addLogs(context.Context, *cobra.Command, *display.Output,
 	return cli.Errorf(cli.Failed, "explain: this binary is the sidecar build, which reads logs only for groups; run the binary from `make build`")
 }
 
+func (f *evidenceFlags) addLocalEvidence(*cobra.Command, *display.Output, *openSource, *answer.Evidence) error {
+	return cli.Errorf(cli.Failed, "evidence: this binary is the sidecar build, which reads no logs or pods here; run the binary from `make build`")
+}
+
 func (f *explainFlags) explainProducerLog(c *cobra.Command, out *display.Output, a *openSource, _ subject.ID) error {
 	return f.addLogs(c.Context(), c, out, a, nil)
 }

@@ -19,6 +19,7 @@ func commands(out *display.Output) []*cobra.Command {
 		acrossTargets(out, withGroupFlag(groupsCommand(out))),
 		topicsCommand(out),
 		acrossTargets(out, withGroupFlag(explainCommand(out))),
+		withGroupFlag(evidenceCommand(out)),
 		acrossTargets(out, withGroupFlag(incidentsCommand(out))),
 		historyCommand(out),
 		withGroupFlag(reportCommand(out)),

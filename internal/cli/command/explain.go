@@ -104,7 +104,6 @@ or as unsettled until the metadata log has been read far enough.
 	f.BoolVarP(&flags.watch, "watch", "w", false,
 		"redraw the answer every 2 seconds until interrupted; not available for files")
 	flags.subject.addFlags(c, "diagnose")
-	f.StringVar(&flags.subject.topic, "topic", "", "diagnose the topic with this `NAME`")
 	flags.addUntil(c)
 	flags.addAt(c, "show the incidents, lag and rebalances at `TIME`")
 	c.MarkFlagsMutuallyExclusive("last", "epoch", "since")
@@ -316,12 +315,6 @@ func (f *explainFlags) explain(
 	e.Unanswered = e.Now == nil && e.Partial()
 	e.SetAnswer(a.clock(out))
 	e.AddUnreadLogs(e.Answer, a.unreadLogs)
-	showsEvidence := !e.Detailed && !f.watch && (out.Wide() || !out.IsText())
-	if lead := e.Diagnosis.Problem(); lead != nil && showsEvidence {
-		if e.Onset, err = queryOnset(ctx, a, e.Now, lead, a.now(out)); err != nil { // the answer is still of use
-			a.notes = append(a.notes, "the changes near the onset are not known: "+err.Error())
-		}
-	}
 	if e.Now != nil && len(e.NotCurrent) == 0 && len(e.Rebalances) == 0 && f.epoch > e.Now.Epoch &&
 		(e.Now.Polled == nil || e.Now.Epoch >= 0) {
 		return nil, cli.Errorf(cli.NotFound, "group %s has not reached epoch %d; its current epoch is %d",

@@ -25,14 +25,14 @@ func mcpCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "mcp",
 		Short: "Serve read-only tools to an AI assistant (Model Context Protocol)",
-		Long: `mcp serves the tools status, explain, incidents, report, history, topics, groups and whatif over standard input and
-output. They query the source that the flags select. With several targets, status, explain and incidents cover all of them
+		Long: `mcp serves the tools status, evidence, explain, incidents, report, history, topics, groups, verify and whatif over
+standard input and output. They query the source that the flags select. With several targets, status, explain and incidents cover all of them
 unless the assistant chooses one. It cannot reach any other target.
 
 A result has text and structured content of at most 32 KiB each. Both are marked as untrusted data, because Kafka's clients
 choose the names in them.
 
-With --pods or --client-log, explain also reads the consumers' pods or those files at each call. The assistant cannot name a
+With --pods or --client-log, evidence and explain also read the consumers' pods or those files at each call. The assistant cannot name a
 workload or a file, and gets no text from a log unless you add --client-log-quotes.`,
 		Example: `  kraftside mcp --all-targets
   kraftside mcp --bootstrap-server HOST:9092 --command-config client.properties`,

@@ -51,7 +51,7 @@ func TestRecordedOffsetEvents(t *testing.T) {
 		require.Equal(t, int64(1052), second.Cost.RereadMessages)
 		require.Regexp(t, `(?s)generation 2.*`+cost+`.*offsets-24 31 .*from 666 to 130`, output(recording, "history"))
 		require.Contains(t, output(recording, "explain replayer --last 1"), cost)
-		require.Regexp(t, `(?s)Changes near the onset.*rewound`, output(recording, "explain replayer -o wide"))
+		require.Regexp(t, `Offset At .* went from 666 to 130`, output(recording, "explain replayer -o wide"))
 		for flags, want := range map[string]int{"": 1, "--topic replayer-in": 1, "--topic orders-in": 0, "--since 5s": 0} {
 			require.Len(t, history(recording, flags).OffsetEvents, want, flags)
 		}

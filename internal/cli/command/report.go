@@ -20,10 +20,10 @@ func reportCommand(out *display.Output) *cobra.Command {
 	var application applicationFlags
 	var other subjectFlags
 	c := &cobra.Command{
-		Use:   "report [GROUP | --broker ID | --cluster]",
+		Use:   "report [GROUP | --broker ID | --topic NAME | --cluster]",
 		Short: "Write an incident or a period as Markdown, for a postmortem",
-		Long: `report writes what happened, the impact, the cause or what is known, and a timeline of the events that belong to it.
-It describes the latest incident of a group, a broker or the cluster, and otherwise the last 24 hours. Times are in UTC.
+		Long: `report writes what happened, the impact, the cause or what is known, the evidence, and a timeline of its events.
+It describes the latest incident of a group, a broker, a topic or the cluster, and otherwise the last 24 hours. Times are in UTC.
 A report is often shared widely, so --pods quotes log lines only with --client-log-quotes.
 
 ` + sourceHelp,
@@ -39,7 +39,7 @@ A report is often shared widely, so --pods quotes log lines only with --client-l
 					return err
 				}
 			} else if len(args) == 0 && incident+p.instant.text != "" {
-				return cli.Errorf(cli.BadUsage, "report: --at and --incident select one incident; specify a group, --broker or --cluster")
+				return cli.Errorf(cli.BadUsage, "report: --at and --incident select one incident; specify a group, --broker, --topic or --cluster")
 			}
 			if err := application.pods.check(c); err != nil {
 				return err

@@ -52,7 +52,7 @@ type querier interface {
 	BrokerIDs(ctx context.Context) ([]kafka.NodeID, error)
 	Diagnosis(ctx context.Context, id subject.ID, signalsAt time.Time) (*api.SubjectDiagnosis, error)
 	Lag(ctx context.Context, which ask.Past) ([]api.LagSpan, error)
-	Rates(ctx context.Context, group string) ([]api.RateSpan, error)
+	Evidence(ctx context.Context, which ask.Past, now time.Time) (*api.EvidenceReport, error)
 	Report(ctx context.Context, which ask.Past) (*api.Report, error)
 	UseBrokerLog(log *api.BrokerLog) error
 	UseApplicationFacts(client *api.ClientFacts, pods *api.PodFacts) error

@@ -24,9 +24,10 @@ type subjectFlags struct {
 	cluster bool
 }
 
-// addFlags adds --broker and --cluster. verb says what the command does with the subject.
+// addFlags adds --broker, --topic and --cluster. verb says what the command does with the subject.
 func (f *subjectFlags) addFlags(c *cobra.Command, verb string) {
 	c.Flags().StringVar(&f.broker, "broker", "", verb+" the broker with this `ID`")
+	c.Flags().StringVar(&f.topic, "topic", "", verb+" the topic with this `NAME`")
 	c.Flags().BoolVar(&f.cluster, "cluster", false, verb+" the cluster")
 }
 

@@ -38,7 +38,7 @@ func TestUnknownLineTakesThePlaceOfTheReason(t *testing.T) {
 	for _, log := range []string{filepath.Join(dir, "kafka-authorizer.log"), dir, "testdata/brokerlogs/denied-followers.zip"} {
 		for _, subject := range []string{"--broker 3", "--cluster"} {
 			e, _ := explainSubjectAsJSON(t, subject+" --metadata-dir "+dir+"/logs/__cluster_metadata-0 --broker-log "+log)
-			assert.Contains(t, e.Answer.Why, "(kafka.authorizer.logger) 856 times", log)
+			assert.Contains(t, e.Answer.Why, "(kafka.authorizer.logger), the first of 856", log)
 			require.Len(t, e.Answer.Quote, 1, log)
 			assert.Regexp(t, "User:broker is Denied operation = CLUSTER_ACTION .* Fetch", e.Answer.Quote[0])
 		}
@@ -58,7 +58,7 @@ func TestProducerLogAlone(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, []byte(log.String()), 0o600))
 	e, code := explainSubjectAsJSON(t, "--topic orders --client-log "+path)
 	assert.Equal(t, cli.Incomplete, code)
-	assert.Contains(t, e.Answer.Log, "a new error (Sender, RecordTooLargeException) 20 times")
+	assert.Contains(t, e.Answer.Log, "a new error (Sender, RecordTooLargeException), the first of 20")
 	assert.Equal(t, []string{"Could not send order 59", "RecordTooLargeException: The message is 2 MB"}, e.Answer.Quote)
 
 	hidden := runLine("explain -o json --client-log-quotes=false --topic orders --client-log " + path).stdout

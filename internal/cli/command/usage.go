@@ -25,7 +25,7 @@ type task struct {
 
 // tasks lists every command, starting with the ones that a user needs first.
 var tasks = []task{
-	{"Find out what is wrong", []string{"explain", "status", "groups", "incidents", "ui"}},
+	{"Find out what is wrong", []string{"explain", "status", "evidence", "groups", "incidents", "ui"}},
 	{"Look back", []string{"history", "report", "advise"}},
 	{"Plan and check a change", []string{"whatif", "verify", "topics"}},
 	{"Set up", []string{"demo", "run", "target", "config", "notify", "mcp"}},

@@ -139,6 +139,7 @@ func (p *pruner) object(fields map[string]any) map[string]any {
 			whole := pruner{entries: max(p.entries, minFields)}
 			object[key] = whole.copy(fields[key])
 			p.hasCut = p.hasCut || whole.hasCut
+		case key == "document" && fields["notSeen"] != nil: // the text of the result is that document
 		case key == "parts" && fields["summary"] != nil: // a finding's full text says the same
 		case key == "clusters" && isList:
 			object[key] = p.list(clusters)

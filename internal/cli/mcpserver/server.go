@@ -18,7 +18,7 @@ type Server struct {
 	Version string
 	// Flags select the source. If there are Targets, each call also chooses one of them.
 	Flags, Targets []string
-	// ExplainFlags name the application's pods and files that the user offers to the explain tool, and say whether it may quote them.
+	// ExplainFlags name the application's pods and files that the user offers to explain and evidence, and say whether they may quote them.
 	ExplainFlags []string
 	// Run executes a command line with the given standard input.
 	Run func(ctx context.Context, args []string, input string) Result
@@ -33,7 +33,7 @@ const maxRunning = 2
 func (s *Server) Serve(ctx context.Context) error {
 	s.running = make(chan struct{}, maxRunning)
 	server := mcp.NewServer(&mcp.Implementation{Name: "kraftside", Version: s.Version}, &mcp.ServerOptions{
-		Instructions: "kraftside diagnoses Apache Kafka brokers, topics and consumer groups, and never changes a cluster. Start with status. " +
+		Instructions: "kraftside diagnoses Apache Kafka brokers, topics and consumer groups, and never changes a cluster. Start with evidence. " +
 			`Keep qualifiers such as "likely" and "not checked" when you relay a result. ` + untrusted,
 	})
 	s.addTools(server)

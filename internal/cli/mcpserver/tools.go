@@ -7,11 +7,17 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// Cluster, Verbosity and Period are exported because the schema generator skips other embedded fields.
+// These types are exported because the schema generator skips other embedded fields.
 type (
 	// Cluster selects a target.
 	Cluster struct {
 		Target string `json:"target,omitempty" jsonschema:"the cluster, if the server has several"`
+	}
+	// Subject selects a group, a broker or a topic.
+	Subject struct {
+		Group  string `json:"group,omitempty" jsonschema:"a group ID"`
+		Broker *int32 `json:"broker,omitempty" jsonschema:"a broker ID, instead of a group"`
+		Topic  string `json:"topic,omitempty" jsonschema:"a topic name, instead of a group"`
 	}
 	// Verbosity selects the length of the text.
 	Verbosity struct {
@@ -28,6 +34,13 @@ func (c Cluster) command(name string) call { return call{target: c.Target, args:
 
 func (c call) in(p Period) call { return c.with("since", p.Since).with("until", p.Until) }
 
+func (c call) about(s Subject) call {
+	if s.Broker != nil {
+		c = c.with("broker", fmt.Sprint(*s.Broker))
+	}
+	return c.with("group", s.Group).with("topic", s.Topic)
+}
+
 // spanning is like command, for a command that covers all targets unless one is selected.
 func (c Cluster) spanning(name string, detail bool) call {
 	spanning := c.command(name)
@@ -42,14 +55,32 @@ type statusInput struct {
 	Verbosity
 }
 
+type evidenceInput struct {
+	Cluster
+	Subject
+	Period
+	At string `json:"at,omitempty" jsonschema:"a past time, in the format of since"`
+}
+
+type reportInput struct {
+	Cluster
+	Subject
+	Period
+}
+
+type historyInput struct {
+	Cluster
+	Period
+	Group string `json:"group,omitempty" jsonschema:"only this group"`
+	Topic string `json:"topic,omitempty" jsonschema:"only this topic, instead of a group"`
+}
+
 type explainInput struct {
 	Cluster
 	Verbosity
+	Subject
 	Period
-	Group  string `json:"group,omitempty" jsonschema:"the group ID"`
-	Broker *int32 `json:"broker,omitempty" jsonschema:"a broker ID, instead of a group"`
-	Topic  string `json:"topic,omitempty" jsonschema:"a topic name, instead of a group"`
-	At     string `json:"at,omitempty" jsonschema:"a past time to describe instead of the present, in the format of since"`
+	At string `json:"at,omitempty" jsonschema:"a past time to describe instead of the present, in the format of since"`
 }
 
 type topicsInput struct {
@@ -104,6 +135,14 @@ func (s *Server) addTools(to *mcp.Server) {
 	addTool(s, to, "status", "Show a Kafka cluster's health, the consumer groups that need attention, and the highest lag. "+
 		"With several targets, omit the target to get one line for each.",
 		func(in statusInput) call { return in.spanning("status", in.Detail) })
+	addTool(s, to, "evidence", "Show what differs from normal in the whole cluster, or in one group, broker or topic, now or in the past: "+
+		"each problem with the changes, signals and log lines that match its onset, and the application logs that the user has offered. "+
+		"It has at most 1,000 words, and no suspects. Use it to find a cause.",
+		func(in evidenceInput) call {
+			c := in.command("evidence").about(in.Subject).with("at", in.At).in(in.Period)
+			c.args = append(c.args, s.ExplainFlags...)
+			return c
+		})
 	addTool(s, to, "explain", "Explain what is wrong with a consumer group, why, and what to do next, now or in the past. "+
 		"With broker or topic instead of group, or with none of them for the whole cluster, it explains their current state. "+
 		"For a group's present state, one call returns all evidence: scope, changes, attempts, commits and traffic per partition, "+
@@ -111,11 +150,8 @@ func (s *Server) addTools(to *mcp.Server) {
 		"With several targets, omit the target to find the group in any of them.",
 		func(in explainInput) call {
 			isAboutGroupNow := in.Group != "" && in.At == "" && in.Period == Period{}
-			c := in.spanning("explain", in.Detail || isAboutGroupNow).with("group", in.Group).with("at", in.At).in(in.Period)
-			if in.Broker != nil {
-				c = c.with("broker", fmt.Sprint(*in.Broker))
-			}
-			switch c = c.with("topic", in.Topic); {
+			c := in.spanning("explain", in.Detail || isAboutGroupNow).about(in.Subject).with("at", in.At).in(in.Period)
+			switch {
 			case in.Group != "":
 				c.args = append(c.args, s.ExplainFlags...)
 			case in.Broker == nil && in.Topic == "":
@@ -128,16 +164,17 @@ func (s *Server) addTools(to *mcp.Server) {
 		func(in periodInput) call {
 			return in.spanning("incidents", true).with("group", in.Group).in(in.Period)
 		})
-	addTool(s, to, "report", "Write a Markdown report on the incidents of a period, by default 24 hours, with their impact, cause and timeline.",
-		func(in periodInput) call {
+	addTool(s, to, "report", "Write a Markdown report on the incidents of a period, by default 24 hours, "+
+		"with their impact, cause, evidence and timeline.",
+		func(in reportInput) call {
 			if in.Until == "" {
 				in.Since = cmp.Or(in.Since, "24h")
 			}
-			return in.command("report").with("group", in.Group).in(in.Period)
+			return in.command("report").about(in.Subject).in(in.Period)
 		})
 	addTool(s, to, "history", "List the cluster's changes, rebalances and offset resets of a period, by default an hour.",
-		func(in periodInput) call {
-			c := in.command("history").with("group", in.Group).in(in.Period)
+		func(in historyInput) call {
+			c := in.command("history").with("group", in.Group).with("topic", in.Topic).in(in.Period)
 			c.isOldestFirst = true
 			return c
 		})
@@ -149,6 +186,8 @@ func (s *Server) addTools(to *mcp.Server) {
 		})
 	addTool(s, to, "groups", "List the consumer groups with their health and lag.",
 		func(in groupsInput) call { return in.command("groups").with("topic", in.Topic) })
+	addTool(s, to, "verify", "Compare the metadata hash that each group's coordinator has stored with the hash of the metadata log (KIP-1101).",
+		func(in Cluster) call { return in.command("verify") })
 	addTool(s, to, "whatif", "Say whether a change is safe, unsafe or unknown, why, and which groups it rebalances, "+
 		"without changing anything. "+
 		"Topic changes apply first, then the reassignment, then broker changes.", whatifInput.call)

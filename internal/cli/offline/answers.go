@@ -228,8 +228,23 @@ func (f *Files) IncidentList(ctx context.Context, which ask.Incidents) (*api.Inc
 // Lag returns no spans, because the files lack the log end offsets.
 func (f *Files) Lag(context.Context, ask.Past) ([]api.LagSpan, error) { return []api.LagSpan{}, nil }
 
-// Rates returns nothing, because files have no log end offsets.
-func (f *Files) Rates(context.Context, string) ([]api.RateSpan, error) { return nil, nil }
+// Evidence returns what differs from normal in the records.
+func (f *Files) Evidence(ctx context.Context, which ask.Past, now time.Time) (*api.EvidenceReport, error) {
+	e, err := f.client.Evidence(ctx, which, now)
+	if err != nil {
+		return nil, err
+	}
+	e.Missing = f.missingFor(which.Group)
+	return e, nil
+}
+
+// missingFor returns the partitions that the files lack, unless a query is about one group that they have. group may be nil.
+func (f *Files) missingFor(group *string) []api.Missing {
+	if group != nil && f.notFoundError(*group, nil) == nil {
+		return nil
+	}
+	return f.missing
+}
 
 // Report returns the report on an incident or a period.
 func (f *Files) Report(ctx context.Context, which ask.Past) (*api.Report, error) {
@@ -237,9 +252,7 @@ func (f *Files) Report(ctx context.Context, which ask.Past) (*api.Report, error)
 	if err != nil {
 		return nil, err
 	}
-	if r.Missing = f.missing; which.Group != nil && f.notFoundError(*which.Group, nil) == nil {
-		r.Missing = nil
-	}
+	r.Missing = f.missingFor(which.Group)
 	return r, nil
 }
 

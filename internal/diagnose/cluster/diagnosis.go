@@ -68,7 +68,7 @@ func (all *Diagnoses) add(shared *engine.Shared, state *State, id subject.ID) *d
 		q.Memory.Release()
 	})
 	for i := range d.Findings {
-		d.addLogLines(&d.Findings[i])
+		d.addEvidence(&d.Findings[i])
 	}
 	d.Finish()
 	all.Results = append(all.Results, engine.Result{Subject: id, Report: &d.Report, Observe: d.observation})

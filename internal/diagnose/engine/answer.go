@@ -9,7 +9,6 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
-	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -32,11 +31,7 @@ func (d *Diagnosis) finishText(f *Finding) {
 		f.Next, f.NextCommand = text.Remedy, text.Command
 	}
 	if !d.Brief {
-		f.Parts = d.partsOf(f, "")
-		f.lastingParts = f.Parts
-		if len(f.LogLines) > 0 && f.LogLines[0].Leads {
-			f.Parts = d.partsOf(f, Capitalized(wording.LogLine(&f.LogLines[0], Ago)))
-		}
+		f.Parts = d.partsOf(f)
 		f.remedy, f.command = now.Finish(d.withPlatformNote(text.Remedy, text.Command)), d.CommandLine(text.Command)
 		f.remedy = JoinSentences(f.remedy, text.Command.Aside)
 	}
@@ -67,7 +62,7 @@ func (f *Finding) statement(date shortanswer.Dating) api.Finding {
 // lastingStatement is like Statement, for a reader at any later time.
 func (f *Finding) lastingStatement() api.Finding {
 	s := f.statement(shortanswer.Absolute)
-	s.Parts, s.Remedy, s.Command = f.lastingParts.Lasting(), s.FullRemedy(), ""
+	s.Parts, s.Remedy, s.Command = f.Parts.Lasting(), s.FullRemedy(), ""
 	if f.isReplay() { // its outlook and its remedy are momentary
 		s.Summary, s.Remedy = shortanswer.Absolute.Finish(f.draft.Summary), ""
 	}
@@ -77,8 +72,7 @@ func (f *Finding) lastingStatement() api.Finding {
 // Answer words the parts of a finished finding.
 func (f *Finding) Answer() shortanswer.Answer { return f.Parts.Answer(f.now) }
 
-// partsOf puts logLine in the place of the suspects, unless it is empty.
-func (d *Diagnosis) partsOf(f *Finding, logLine string) (all shortanswer.Parts) {
+func (d *Diagnosis) partsOf(f *Finding) (all shortanswer.Parts) {
 	text := &f.Text
 	all.Add(shortanswer.What, shortanswer.Essential, f.What)
 	all.Add(shortanswer.Lag, shortanswer.Essential, f.Backlog)
@@ -95,10 +89,7 @@ func (d *Diagnosis) partsOf(f *Finding, logLine string) (all shortanswer.Parts) 
 			why.Add(shortanswer.Why, shortanswer.Detail, text.Detail)
 		}
 	}
-	if logLine != "" {
-		why = slices.Clone(why.WithoutGuesses())
-		why.AddMomentary(shortanswer.Why, shortanswer.Essential, logLine)
-	}
+	why = f.withLeadingRow(why)
 	all = slices.Concat(all, placeParts(f, why), why)
 	next, add := f.Next, all.Add
 	if next == "" && f.Severity != Info {

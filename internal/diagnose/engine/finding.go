@@ -6,6 +6,7 @@ import (
 
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/facts/measure"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -50,23 +51,21 @@ func (s Severity) Compare(other Severity) int {
 // leaves Kind and the text to Diagnosis.Add, and Confidence too if the finding is certain. Messages stays unknown unless the
 // rule proves a count.
 type Finding struct {
-	Kind         Kind
-	Subject      subject.ID
-	ExplainedBy  subject.Finding
-	Groups       []string
-	MoreGroups   bool
-	Severity     Severity
-	Confidence   rebalance.Confidence
-	Partitions   map[string][]int32
-	Members      []string
-	Since        int64
-	SinceIsBound bool
-	Messages     measure.Value
-	Background   bool
-	Text         wording.Diagnosis
-	Parts        shortanswer.Parts
-	// lastingParts has the suspects, where Parts may have the momentary count of a log line.
-	lastingParts  shortanswer.Parts
+	Kind          Kind
+	Subject       subject.ID
+	ExplainedBy   subject.Finding
+	Groups        []string
+	MoreGroups    bool
+	Severity      Severity
+	Confidence    rebalance.Confidence
+	Partitions    map[string][]int32
+	Members       []string
+	Since         int64
+	SinceIsBound  bool
+	Messages      measure.Value
+	Background    bool
+	Text          wording.Diagnosis
+	Parts         shortanswer.Parts
 	Differential  *rootcause.Result
 	Comparison    *rootcause.Comparison
 	Place         rootcause.Place
@@ -75,7 +74,7 @@ type Finding struct {
 	Ignored       bool
 	ClientEvent   int
 	Pods          *podfacts.Reference
-	LogLines      []api.LogLine `json:",omitempty"`
+	EvidenceRows  []api.EvidenceRow `json:"-"`
 	// These are documented on incident.Symptom.
 	Grace, Until                      int64
 	Persists, IsRoutine, IsRecovering bool
@@ -127,6 +126,10 @@ type Intermediate struct {
 	ImpactDetail string
 	// PlaceDetail follows PlaceEvidence, except in the short answer.
 	PlaceDetail string
+	// Found holds the rows of evidence that only the finding's own subject or its inquiry knows.
+	Found []evidence.Row
+	// leadingRow is the evidence.Row.Lead that takes the place of the suspects, or "".
+	leadingRow string
 	// RuleText is Text before an inquiry has rewritten it.
 	RuleText wording.Diagnosis
 	// draft is Text before finishText has worded its times and added the addendum's summary.

@@ -28,7 +28,7 @@ type Rule struct {
 	Symptom rootcause.Symptom
 	// NamesCause is set if the rule's text already gives a cause, which only a supported cause in the cluster replaces.
 	NamesCause bool
-	// LacksCause is set if the rule has no Symptom, and says what has happened but not why. A line of a broker's log may then show that.
+	// LacksCause is set if the rule has no Symptom, and says what has happened but not why. A row of evidence may then show that.
 	LacksCause bool
 	// Place is where the fault lies, if the finding itself shows that.
 	Place rootcause.Place

@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/kafka"
@@ -48,6 +49,8 @@ type Shared struct {
 	Changes func() []Change
 	// Readings returns what the sidecars have read about the brokers beyond the metadata.
 	Readings func() readings.Snapshot
+	// UnusualSignals returns the signals of all brokers and topics that are unusual now.
+	UnusualSignals func() []signals.Unusual
 }
 
 // NewShared returns the facts in v. The expensive ones are gathered when a rule first needs them.
@@ -62,6 +65,10 @@ func NewShared(v *pipeline.View, now time.Time, tracker *lag.Tracker) Shared {
 		Offline:          v.Metadata.Offline,
 		Readings:         sync.OnceValue(func() readings.Snapshot { return v.Readings.Snapshot(now.UnixMilli()) }),
 	}
+	s.UnusualSignals = sync.OnceValue(func() (all []signals.Unusual) {
+		v.Readings.WithSignals(func(b *signals.Board) { all = b.Unusual(now.UnixMilli()) })
+		return all
+	})
 	s.SetHistory(v.Changes(math.MaxInt64), v.ChangesSince)
 	return s
 }

@@ -11,7 +11,7 @@ import (
 func (f *Finding) Symptom(timing func(*Finding) (opensAfter, pending int64)) incident.Symptom {
 	s := incident.Symptom{
 		Finding: f.lastingStatement(), Alternatives: f.Differential.Prose(), IsAfterRepair: f.IsAfterRepair,
-		Current: f.Parts, YieldsTo: f.YieldsTo,
+		Current: f.Parts, Rows: f.EvidenceRows, YieldsTo: f.YieldsTo,
 		Problem: f.Kind.Problem(), Since: f.Since, SinceIsBound: f.SinceIsBound, Grace: f.Grace, Until: f.Until,
 		Persists: (f.Persists || f.Rule.IsOutageEffect) && !f.isMuted, IsRoutine: f.IsRoutine, IsRecovering: f.IsRecovering,
 	}

@@ -3,6 +3,16 @@ package group
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
@@ -10,20 +20,14 @@ import (
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/aclset"
 	"github.com/kraftside/kraftside/internal/facts/connect"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/facts/podfacts"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/test/harness/ruletest"
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-	"maps"
-	"math/rand/v2"
-	"slices"
-	"strings"
-	"testing"
-	"time"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // causeCase is a problem with a known cause. The scoreboard has the faults that real clients can reproduce, so these cases are
@@ -36,6 +40,8 @@ type causeCase struct {
 	leads, open, ruledOut string
 	// suspect must be one of the causes that the answer names instead.
 	suspect string
+	// shows must be a part of the row of evidence that the answer leads with.
+	shows string
 	// place is checked unless it is empty.
 	place rootcause.Place
 }
@@ -324,7 +330,7 @@ var recordCases = map[string]causeCase{
 		change: func(d *diagnosis) {
 			haltAtBatch(lag.Batch{Offset: 70, Codec: "none"})(d)
 			d.lag.Partitions[0].Note = lag.Compacted
-		}, suspect: "offsetGap",
+		}, shows: "There is no message in orders-0 at offset 50",
 	},
 	"the codec changed in a batch that is partly consumed": {
 		change: haltAtBatch(lag.Batch{Offset: 48, Codec: "zstd", Bytes: 900}), suspect: "badRecord", ruledOut: "unsupportedCodec",
@@ -351,7 +357,7 @@ var recordCases = map[string]causeCase{
 		leads:     "logTruncated", ruledOut: "offsetReset",
 	},
 	"an evicted member may have committed": {
-		change: func(d *diagnosis) { d.commitAfterEviction(26) }, suspect: "lateCommit", open: "offsetReset",
+		change: func(d *diagnosis) { d.commitAfterEviction(26) }, shows: "Members had been evicted", open: "offsetReset",
 	},
 	"a reset follows an eviction": {change: func(d *diagnosis) { d.commitAfterEviction(90_000) }, leads: "offsetReset"},
 }
@@ -497,6 +503,9 @@ func (c causeCase) check(t *testing.T) *engine.Finding {
 	isExpected := func(s rootcause.Candidate) bool { return s.Cause == c.suspect }
 	assert.True(t, c.suspect == "" || slices.ContainsFunc(suspects, isExpected), f.Differential.Prose())
 	assert.LessOrEqual(t, len(suspects), 3)
+	if c.shows != "" {
+		assert.Contains(t, cmp.Or(evidence.Leader(f.EvidenceRows), new(api.EvidenceRow)).Text, c.shows)
+	}
 	assert.Equal(t, c.leads, leads, f.Differential.Prose())
 
 	verdicts, text := make(map[string]rootcause.Verdict), f.Text.Summary+f.Text.Evidence+f.Text.Remedy

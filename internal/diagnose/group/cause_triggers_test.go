@@ -2,13 +2,16 @@ package group
 
 import (
 	"encoding/json"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/logs/brokerlog"
 	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/rebalance"
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-	"testing"
 )
 
 // restoredACL deletes the topic's ACL, and restores it two seconds later.
@@ -22,15 +25,20 @@ var triggerCases = map[string]causeCase{
 	"access is restored, but the members have left": {changeLog: restoredACL, change: emptied, leads: "accessRevoked"},
 	"access is restored, and the members remain":    {changeLog: restoredACL, change: haltAll, open: "accessRevoked application"},
 	"the members leave when a leader restarts":      {changeLog: changeLog{onset: []string{registration(2, "kafka-2")}}, change: emptied, open: "brokerRestart"},
-	"the coordinator moves":                         {change: movingCoordinator(onsetAgo), open: "coordinatorMoved application"},
+	"the coordinator moves":                         {change: movingCoordinator(onsetAgo), open: "application", shows: "its coordinator moved"},
 	"the coordinator moved an hour earlier":         {change: movingCoordinator(hour), suspect: "application"},
-	"a stalled partition is reassigned":             {changeLog: changeLog{onset: []string{reassignFirst}}, change: haltAll, open: "partitionMoved"},
+	"a stalled partition is reassigned":             {changeLog: changeLog{onset: []string{reassignFirst}}, change: haltAll, shows: "orders-0"},
 	"a harmless topic setting changes": {
 		changeLog: changeLog{onset: []string{`ConfigRecord {"resourceType":2,"resourceName":"orders","name":"segment.ms","value":"9"}`}},
-		change:    haltAll, suspect: "application", open: "settingChanged",
+		change:    haltAll, suspect: "application", open: "settingChanged", shows: "segment.ms of topic orders",
+	},
+	"restarts do not hide a setting": {
+		changeLog: changeLog{onset: append(slices.Repeat([]string{registration(3, "kafka-3")}, 20),
+			`ConfigRecord {"resourceType":2,"resourceName":"orders","name":"segment.ms","value":"9"}`)},
+		change: haltAll, shows: "segment.ms of topic orders",
 	},
 	"the stall begins with a deployment":          {change: func(d *diagnosis) { d.haltAll(); d.rejoin(onsetAgo) }, suspect: "application", open: "deployment"},
-	"one partition stalls in a rebalance":         {change: func(d *diagnosis) { d.halt(0); d.resize(onsetAgo, 4) }, open: "notResumed badRecord fetchErrors"},
+	"one partition stalls in a rebalance":         {change: func(d *diagnosis) { d.halt(0); d.resize(onsetAgo, 4) }, open: "badRecord fetchErrors", shows: "the group rebalanced"},
 	"one partition stalls long after a rebalance": {change: func(d *diagnosis) { d.halt(0); d.resize(hour, 4) }, suspect: "badRecord"},
 	"the new coordinator stores nothing": {
 		change: func(d *diagnosis) {
@@ -40,7 +48,7 @@ var triggerCases = map[string]causeCase{
 				d.offsets[i].CommitTimestamp = now - onsetAgo
 			}
 		},
-		open: "coordinatorMoved coordinatorFault",
+		open: "coordinatorFault", shows: "its coordinator moved",
 	},
 	"the stall outlasts a restart":       {change: func(d *diagnosis) { d.haltAll(); d.rejoin(5 * minute) }, suspect: "application"},
 	"the offset is deleted at the onset": {change: deletingOffset(onsetAgo), leads: "offsetNotReset", open: "badRecord"},
@@ -109,14 +117,15 @@ func TestEventBeforeGroupCreationIsNoTrigger(t *testing.T) {
 					oldest.CompletedAt = oldest.StartedAt
 					d.baseline.FirstSeen, d.rebalances = oldest.StartedAt, []*rebalance.Rebalance{&oldest}
 				}
-				encoded, err := json.Marshal(c.check(t))
+				f := c.check(t)
+				encoded, err := json.Marshal([]any{f, f.EvidenceRows})
 				require.NoError(t, err)
 				return string(encoded)
 			}
 			const before, after = now - onsetAgo - 10*second, now - onsetAgo + 10*second
 			const datesProblem = "began when|ago, when the problem began"
 			assert.NotRegexp(t, datesProblem, answer(rebalance.Rebalance{StartedAt: after}))
-			want := `"Summary":"[^"]*began when`
+			want := `began when[^"]*","score":\d+,"leads":true`
 			if event.leads != "" { // the summary names the supported cause instead
 				want = datesProblem
 			}

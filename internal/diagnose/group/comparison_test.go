@@ -3,18 +3,20 @@ package group
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/rebalance"
 	"github.com/kraftside/kraftside/test/harness/ruletest"
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-	"maps"
-	"slices"
-	"strings"
-	"testing"
 )
 
 // turnover describes a group whose only member stops, and is followed by members that fail. Times are relative to the onset.
@@ -217,7 +219,7 @@ var comparisonCases = map[string]comparisonCase{
 	},
 	"one partition stays stalled after a restart": {change: turnover{stalled: []int{2}, oldStays: 4 * minute, survives: true}.apply, leads: "badRecord"},
 	"one partition stalls with a restart": {
-		change: turnover{stalled: []int{2}, oldStays: second, survives: true}.apply, suspects: "notResumed deployment badRecord",
+		change: turnover{stalled: []int{2}, oldStays: second, survives: true}.apply, suspects: "deployment badRecord partitionPaused",
 	},
 	"one member's partitions stall": {change: func(d *diagnosis) { d.addReaderAhead(); d.halt(1, 5) }, leads: "memberStopped"},
 	"one member's partitions stall, and metadata is polled": {

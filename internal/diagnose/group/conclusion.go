@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/infer"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
@@ -20,8 +21,8 @@ import (
 func (q *inquiry) conclude() {
 	f, all := q.Finding, q.JudgeAll()
 	isInPods := infer.Leader(all) != nil && all[0].Pods != nil
-	if place, evidence := q.place(all); f.Place == "" || place == inCluster || place == inApplication && isInPods {
-		f.Place, f.PlaceEvidence, f.PlaceDetail = place, evidence.Evidence, evidence.Detail
+	if place, why := q.place(all); f.Place == "" || place == inCluster || place == inApplication && isInPods {
+		f.Place, f.PlaceEvidence, f.PlaceDetail = place, why.Evidence, why.Detail
 	}
 	lead, named := infer.Leader(all), infer.Suspects(all, f.Place)
 	if len(named) > 1 && named[1].Fit > infer.Neutral && q.compared().isLooping() { // the attempts have shown which causes fit
@@ -33,6 +34,7 @@ func (q *inquiry) conclude() {
 	f.YieldsTo = q.BetterCauses(all)
 	q.noteBrokers(all)
 	f.Comparison = q.describeComparison()
+	f.Found = slices.Concat(f.Found, []evidence.Row{q.comparisonRow()}, q.observedRows())
 	if f.Rule.NamesCause && (lead == nil || lead.Place != inCluster) {
 		return
 	}

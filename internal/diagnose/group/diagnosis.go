@@ -89,6 +89,7 @@ func (d *diagnosis) run() {
 	d.SilentTopics = d.findSilentTopics()
 	d.Idle = d.Idle || d.SilentTopics != nil && d.SilentTopics.IsAll
 	d.findCauses()
+	d.addEvidence()
 	for i := 0; i < len(d.Findings) && !d.Brief; i++ {
 		f := &d.Findings[i]
 		f.DefaultNext = d.unlessLogIsSupplied("")

@@ -2,6 +2,8 @@ package group
 
 import (
 	"fmt"
+	"slices"
+
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
@@ -9,7 +11,6 @@ import (
 	"github.com/kraftside/kraftside/internal/logs/brokerlog"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
-	"slices"
 )
 
 // This file answers whether the leaders of the affected partitions work.
@@ -203,3 +204,21 @@ var mayAwaitTransaction = infer.NewQuestion(infer.CurrentState, func(q *inquiry)
 		Text: "No open transaction was found at the committed offsets, but one may follow a few aborted records.",
 	}
 })
+
+// fetchFailure returns the last failed fetch of a partition, if fetches have kept failing since the group last advanced there.
+func (d *diagnosis) fetchFailure(p lag.Partition, advancedAt int64) (last brokerlog.Event, fails bool) {
+	for _, e := range d.surroundings.brokerLog.Of("", humanize.Partition(p.Topic, p.Number)) {
+		if e.Kind == brokerlog.FetchFailed && e.At > advancedAt+engine.MinGrace && d.Now-e.At < activeCommits {
+			last, fails = e, true
+		}
+	}
+	return last, fails
+}
+
+// fetchFailure returns the event for a line about a failed fetch.
+func fetchFailure(clause string, e brokerlog.Event) fact {
+	if e.Reason == "" {
+		return infer.Recorded(clause, quote(e))
+	}
+	return infer.Recorded(clause, "The exception is "+humanize.Name(e.Reason)+".").Noting(quote(e))
+}

@@ -3,6 +3,9 @@ package group
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strconv"
+
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
@@ -15,8 +18,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"slices"
-	"strconv"
 )
 
 // This file answers whether the group's coordinator works. It can be sick without being dead.
@@ -272,7 +273,7 @@ var coordinatorMoved = infer.NewQuestion(infer.MetadataLog, func(q *inquiry) fac
 	if e == nil {
 		return infer.Refuted("The group's coordinator has not changed")
 	}
-	return q.trigger(e.Image.AppendTime, fmt.Sprintf("broker %d loaded the group as its new coordinator", e.Leader))
+	return q.trigger(e.Image.AppendTime, fmt.Sprintf("its coordinator moved to broker %d", e.Leader))
 })
 
 // mayBeUnloaded reports whether the coordinator has changed since the problem began, and has stored nothing for the group. A

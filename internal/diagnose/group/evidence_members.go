@@ -1,13 +1,14 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/infer"
 	"github.com/kraftside/kraftside/internal/facts/departure"
 	"github.com/kraftside/kraftside/internal/text/humanize"
-	"slices"
 )
 
 // This file answers whether the members are running, and how they last changed.
@@ -60,7 +61,7 @@ var leftWhileCaughtUp = infer.NewQuestion(infer.CurrentState, func(q *inquiry) f
 	if !hasLeft || !wasCaughtUp || len(q.Members) > 0 {
 		return fact{}
 	}
-	return fact{Is: infer.True, IsHint: true, Text: "Its last member probably left normally, while the group was caught up."}
+	return fact{Is: infer.True, IsHint: true, Text: "Its last member left without timing out, while the group was caught up."}
 })
 
 // Members that stay for long without progress may give up on a fault of their partitions.

@@ -3,6 +3,9 @@ package group
 import (
 	"cmp"
 	"fmt"
+	"math"
+	"slices"
+
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
@@ -10,8 +13,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/rebalance"
-	"math"
-	"slices"
 )
 
 // This file answers whether a growing lag comes from demand or from capacity.
@@ -65,7 +66,8 @@ var trafficRose = infer.NewQuestion(infer.GroupHistory, func(q *inquiry) fact {
 
 var consumptionFell = infer.NewQuestion(infer.GroupHistory, func(q *inquiry) fact {
 	r := q.rates
-	fell := infer.Observed("Before the lag grew, it kept up with " + wording.MessageRate(r.before) + ".")
+	fell := infer.Observed(fmt.Sprintf("Its throughput fell from %s to %s, while producers write %s.",
+		wording.Rate(r.before), wording.MessageRate(r.consumed), wording.Rate(r.produced)))
 	return r.accountsForGrowth(r.before-r.consumed, r.consumed, fell, "Consumption has not slowed enough to account for the lag")
 })
 
@@ -77,6 +79,14 @@ var neverKeptUp = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
 		return infer.Observed("Its lag has grown since the group was created.")
 	}
 	return infer.Unknown("kraftside has not seen the group keep up.")
+})
+
+var ratesDiffer = infer.NewQuestion(infer.CurrentState, func(q *inquiry) fact {
+	if fell := q.Ask(consumptionFell); fell.Is == infer.True {
+		return infer.Hinted(fell.Text)
+	}
+	return infer.HintedIf(q.Ask(neverKeptUp).Is == infer.True && q.rates.consumed < q.rates.produced, fmt.Sprintf(
+		"It has never kept up: it consumes %s, while producers write %s.", wording.MessageRate(q.rates.consumed), wording.Rate(q.rates.produced)))
 })
 
 // hottest returns the lagging partition with the most traffic, if it has twice the traffic of the others in its topic.

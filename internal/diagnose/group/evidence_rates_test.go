@@ -3,16 +3,18 @@ package group
 import (
 	"context"
 	"fmt"
-	"github.com/kraftside/kraftside/internal/collect/lag"
-	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/test/harness/sampling"
-	"github.com/stretchr/testify/assert"
 	"math"
 	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/test/harness/sampling"
 )
 
 // flatTraffic describes a producer that writes at a constant average rate.
@@ -109,7 +111,7 @@ func TestFlatConsumptionHasNotFallen(t *testing.T) {
 		random, said := rand.New(rand.NewPCG(seed, 2)), ""
 		o := overload{flatTraffic: randomTraffic(random), healthy: healthyFor(random), traffic: 1.1 + random.Float64(), capacity: 1}
 		o.play(t, random, func(c rootcause.Candidate) {
-			if c.Cause == "processingSlowed" && strings.Contains(c.Evidence, "it kept up with") {
+			if c.Cause == "processingSlowed" && strings.Contains(c.Evidence, "throughput fell") {
 				said = c.Evidence
 			}
 		})
@@ -125,7 +127,7 @@ func TestChangesBeyondTheErrorAreNamed(t *testing.T) {
 			hasGrown = hasGrown || c.Cause == "trafficGrew" && c.Verdict == rootcause.Supported
 		})
 		overload{p, 15 * time.Minute, 1, 0.5}.play(t, random, func(c rootcause.Candidate) {
-			hasFallen = hasFallen || c.Cause == "processingSlowed" && strings.Contains(c.Evidence, "it kept up with")
+			hasFallen = hasFallen || c.Cause == "processingSlowed" && strings.Contains(c.Evidence, "throughput fell")
 		})
 		assert.True(t, hasGrown, "twice the traffic of %+v", p)
 		assert.True(t, hasFallen, "half the consumption of %+v", p)

@@ -148,10 +148,6 @@ var applicationHypotheses = []hypothesis{{
 	Only: offsetMoved, Requires: questions{movedWhileStopped}, Event: movedWhileStopped,
 	Check: "Ask whether anyone has reset the group's offsets.",
 }, {
-	// Suspected if the offsets moved a short distance while the group was empty, after a member had exceeded its poll interval.
-	Name: "lateCommit", Title: "a late commit from an evicted member", Symptoms: symptoms{repeating, skipping}, Place: inApplication,
-	Only: committedLate, Logs: "an exceeded max.poll.interval.ms",
-}, {
 	Name: "deliveryFailures", Title: "failed deliveries", Symptoms: symptoms{skipping}, Place: inApplication,
 	Only: recordsArchived, Event: recordsArchived, Logs: "failures at that offset",
 }, {
@@ -207,19 +203,11 @@ var applicationHypotheses = []hypothesis{{
 	Check:    "Check whether the application has paused the partitions, for example for backpressure.",
 	Reported: pauseReported,
 }, {
-	// Suspected if only some partitions stalled, and the group rebalanced then or one session timeout later.
-	Name: "notResumed", Title: "fetching that did not resume after a rebalance", Symptoms: symptoms{stalled}, Place: inApplication,
-	Only: beganWithRebalance, Logs: "errors since the rebalance",
-}, {
 	// All partitions stopped when the members were replaced, and the new ones keep failing. Suspected if all owners of the affected
 	// partitions joined an existing group when the problem began.
 	Name: "deployment", Title: "a faulty deployment", Symptoms: symptoms{stalled, slow}, Place: inApplication,
 	Only: beganWithOwners, Compared: releaseFits, ShowsAs: []string{"crashed", "application"},
 	Check: "Check what changed in the application's version or settings.",
-}, {
-	// Suspected if the committed offset is a transaction marker, or has been compacted away. Needs batch headers.
-	Name: "offsetGap", Title: "a client that cannot get past a transaction marker or compacted offsets", Symptoms: symptoms{stalled},
-	Place: inApplication, Only: atOffsetGap, Check: "Check whether the client's release notes mention control batches or compacted topics.",
 }, {
 	// Suspected if exactly one message waits in each stalled partition. Reported as commitsOneShort once the commits have followed
 	// the log end at that distance.
@@ -240,11 +228,6 @@ var applicationHypotheses = []hypothesis{{
 	HarmedBy: infer.AddsMembers,
 	Requires: questions{consumptionFell}, Scope: consumptionFell, Check: "Check the handler's latency, and the systems that it calls.",
 	Reported: slowHandlerReported,
-}, {
-	// Suspected if the lag has grown since the group was created. Ruled out if it kept up before.
-	Name: "undersized", Title: "an undersized group", Symptoms: symptoms{slow}, Place: inApplication, Frequency: infer.Common,
-	Requires: questions{neverKeptUp}, Scope: neverKeptUp,
-	Check: "Check whether the members or a system that they call are saturated. If it is the members, {scaling}",
 }, {
 	// Looks the same as processingSlowed.
 	Name: "slowFetching", Title: "slow fetching in the client", Symptoms: symptoms{slow}, Place: inApplicationOrNetwork, Frequency: infer.Occasional,

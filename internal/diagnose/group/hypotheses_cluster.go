@@ -120,14 +120,6 @@ var clusterHypotheses = []hypothesis{{
 	Name: "brokerRestart", Title: "a client that did not recover from a broker restart", Symptoms: engine.Disrupting,
 	Requires: questions{brokerRestarted}, Logs: "errors since the broker's restart", Reported: gaveUpInOutage,
 }, {
-	// Suspected if the group got a new coordinator when it stopped, or just before its offsets went back.
-	Name: "coordinatorMoved", Title: "a coordinator move", Symptoms: symptoms{stalled, cannotJoin, rebalancing, repeating},
-	Only: coordinatorMoved, Check: "Search the log of broker {coordinator} for errors while it loaded __consumer_offsets.",
-}, {
-	// Suspected if a stalled partition was reassigned, or got a leader without all of its records, when the problem began.
-	Name: "partitionMoved", Title: "a reassignment or unclean election", Symptoms: engine.Stopping,
-	Only: partitionMoved, Logs: "leader epoch or truncation errors",
-}, {
 	// Reported as partitionsOffline, underMinIsr, coordinatorUnavailable or coordinatorCannotWrite.
 	Name: "partitionUnavailable", Title: "an unavailable partition", Symptoms: engine.Disrupting, Place: inCluster,
 	Requires: questions{lacksReplicas}, Check: "Check whether the partitions are below min.insync.replicas.",

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 )
@@ -124,9 +125,10 @@ func (j *Judgment) Because() string {
 	return "Probably because " + j.Clause
 }
 
-// Differential returns the judgments as the candidates of a finding. named holds the suspects.
+// Differential returns the judgments as the candidates of a finding, and adds what they rest on to its evidence. named holds the suspects.
 func (q *Inquiry) Differential(all, named []Judgment) *rootcause.Result {
 	result := &rootcause.Result{Symptom: q.Symptom}
+	q.addRows(all, named)
 	for i := range all {
 		isSuspect := slices.ContainsFunc(named, func(j Judgment) bool { return j.Hypothesis == all[i].Hypothesis })
 		result.Candidates = append(result.Candidates, q.candidate(&all[i], isSuspect))
@@ -134,11 +136,54 @@ func (q *Inquiry) Differential(all, named []Judgment) *rootcause.Result {
 	return result
 }
 
+// addRows adds the supported causes, and the facts that point to another one. The first suspect's fact can stand in for the suspects.
+func (q *Inquiry) addRows(all, named []Judgment) {
+	f := q.Finding
+	for i := range all {
+		switch j := &all[i]; {
+		case j.Verdict == rootcause.Supported && j.Clause != "":
+			f.Found = append(f.Found, evidence.State(evidence.Cause, j.Name, j.Describe(), evidence.CauseScore))
+		case j.Verdict == rootcause.RuledOut || j.Source == ClientLog: // the command line quotes that log itself
+		case j.Verdict == rootcause.Supported || j.Fit >= PointedTo:
+			row := evidence.State(evidence.Facts, j.Text, j.FullText(), evidence.FoundScore)
+			if isFirst := len(named) > 0 && named[0].Hypothesis == j.Hypothesis; isFirst && j.IsHint && j.Condition == "" && !j.isMomentary {
+				row.Lead = j.describeHint()
+			}
+			if j.Verdict != rootcause.Supported && j.Clause == "" {
+				row.Score = evidence.HintScore
+			}
+			f.Found = append(f.Found, row)
+		}
+	}
+}
+
+// Row returns the row of evidence for a fact that belongs to no cause. It is empty unless the fact is true or a hint.
+func (f Fact) Row() evidence.Row {
+	if f.Is != True && !f.IsHint {
+		return evidence.Row{}
+	}
+	row := evidence.State(evidence.Facts, f.Text, f.FullText(), evidence.ObservedScore)
+	if f.IsHint && !f.isMomentary {
+		row.Lead = f.describeHint()
+	}
+	if f.Clause != "" {
+		row.Score = evidence.TriggerScore
+	}
+	return row
+}
+
+func (f Fact) describeHint() string {
+	if f.Clause != "" {
+		return "It began when " + f.Clause + "."
+	}
+	return f.Text
+}
+
 // AddFirstSuspect adds the evidence for the first suspect to the finding.
 func (q *Inquiry) AddFirstSuspect(first *Judgment) {
 	f := q.Finding
 	if first.IsHint && first.Clause != "" {
-		f.Why.Add(shortanswer.Why, shortanswer.Evidence, "It began when "+first.Clause+".")
+		f.Why.Add(shortanswer.Why, shortanswer.Evidence, first.describeHint())
 		f.Text.Summary += ". That began when " + first.Clause
 		if f.PlaceEvidence == first.Text {
 			f.PlaceEvidence, f.PlaceDetail = f.PlaceDetail, ""

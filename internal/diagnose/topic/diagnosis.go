@@ -67,6 +67,9 @@ func (c *Checker) Check(name string) engine.Result {
 		if f := &d.Findings[i]; f.Rule.IsOutageEffect && !d.SkipsCauses {
 			f.Link(c.cluster.Causes.Of(d.Topics, f.Partitions, f.Severity), "")
 		}
+		if f := &d.Findings[i]; d.NeedsEvidence(f) && f.Cause == nil {
+			d.AddEvidence(f, d.InquestInto(f), f.HasOnlySuspects())
+		}
 	}
 	d.Finish()
 	return engine.Result{Subject: d.Subject, Report: &d.Report, Observe: d.observation}

@@ -58,12 +58,15 @@ func (h *TopicHistory) At(topic string, at int64) *Set {
 }
 
 // AppliesToTopic reports whether the ACL's resource pattern matches a topic.
-func (a ACL) AppliesToTopic(topic string) bool {
+func (a ACL) AppliesToTopic(topic string) bool { return a.AppliesTo(Topic, topic) }
+
+// AppliesTo is like AppliesToTopic, for any kind of resource.
+func (a ACL) AppliesTo(kind int8, name string) bool {
 	switch {
-	case a.ResourceType != Topic:
+	case a.ResourceType != kind:
 		return false
 	case a.PatternType == prefixedPattern:
-		return strings.HasPrefix(topic, a.ResourceName)
+		return strings.HasPrefix(name, a.ResourceName)
 	}
-	return a.ResourceName == topic || a.ResourceName == wildcard
+	return a.ResourceName == name || a.ResourceName == wildcard
 }

@@ -20,10 +20,11 @@ type ACL struct {
 	PermissionType int8
 }
 
-// These are the codes of Kafka's ResourceType that consumers and producers need.
+// These are the codes of Kafka's ResourceType that consumers, producers and brokers need.
 const (
 	Topic           int8 = 2
 	Group           int8 = 3
+	Cluster         int8 = 4
 	TransactionalID int8 = 5
 )
 

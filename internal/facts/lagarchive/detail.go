@@ -32,3 +32,13 @@ const (
 
 // HeatLimits holds the time lags at which a level begins.
 var HeatLimits = []int64{10 * second, 30 * second, minute, 5 * minute, 15 * minute, 60 * minute}
+
+// With returns the average of two periods, as a period from 0 with the sum of their lengths. f may be the zero value.
+func (f Flow) With(next Flow) Flow {
+	length, added := float64(f.Until-f.From), float64(next.Until-next.From)
+	if added <= 0 {
+		return f
+	}
+	mean := func(a, b float64) float64 { return (a*length + b*added) / (length + added) }
+	return Flow{Until: int64(length + added), Produced: mean(f.Produced, next.Produced), Consumed: mean(f.Consumed, next.Consumed)}
+}

@@ -30,7 +30,7 @@ type Node struct {
 	// Log and OOMKills are read only by the broker's own sidecar. A standalone process has a Log for kafka.NoNode.
 	Log      *Log      `json:"log,omitempty"`
 	OOMKills *OOMKills `json:"oomKills,omitempty"`
-	// Digest holds the unusual lines of that log. It is nil if there are none.
+	// Digest holds the unusual lines of that log. It is nil unless the log is followed.
 	Digest *logdigest.Digest `json:"digest,omitempty"`
 	// Replicas is the progress of the broker's replicas that are out of sync.
 	Replicas *Replicas `json:"replicas,omitempty"`

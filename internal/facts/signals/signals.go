@@ -86,6 +86,24 @@ var Definitions = []Definition{
 	{BatchAge, "batch age", Batches, Seconds, 5}, // which allows for linger.ms, and for the producers' clocks
 }
 
+// Family names some related signals together.
+type Family struct {
+	// Title is a noun phrase in lowercase.
+	Title string
+	Kinds []Kind
+}
+
+// Families covers all signals.
+var Families = []Family{
+	{"response times", []Kind{ResponseTime, LocalResponseTime}},
+	{"replication delays", []Kind{ReplicationDelay, FollowerLag}},
+	{"disk I/O", []Kind{DiskLatency, DiskUtilization}},
+	{"CPU throttling", []Kind{CPUThrottling}},
+	{"connections", []Kind{Connections, InboundPackets}},
+	{"open files", []Kind{OpenFiles}},
+	{"written batches", []Kind{WrittenBytes, WrittenBatches, BatchSize, NewProducers, BatchAge}},
+}
+
 // isHarm reports whether the signal is a delay that clients experience. Such a signal is abnormal from its floor on until it has a usual
 // value, and a fault never becomes its new normal.
 func (d *Definition) isHarm() bool { return d.Origin == Protocol }

@@ -72,16 +72,22 @@ func (b *Board) Of(id subject.ID, now int64) (all Statuses) {
 				status.Brokers++
 			}
 		}
-		status.Others = b.others(id, func(other *subjectSeries) (float64, bool) {
-			if s := other.current(i, now); s != nil {
-				return s.level.Value, true
-			}
-			return 0, false
-		})
-		status.IsAboveOthers = status.Others != nil && len(s.recent) > 1 && s.level.Value >= status.threshold(*status.Others)
+		status.Others, status.IsAboveOthers = b.compareWithOthers(id, i, now)
 		all = append(all, status)
 	}
 	return all
+}
+
+// compareWithOthers returns the median level of a signal on the other brokers, or nil, and whether a subject's current one is far above it.
+func (b *Board) compareWithOthers(id subject.ID, index int, now int64) (others *float64, isAbove bool) {
+	others = b.others(id, func(other *subjectSeries) (float64, bool) {
+		if s := other.current(index, now); s != nil {
+			return s.level.Value, true
+		}
+		return 0, false
+	})
+	s := b.find(id).current(index, now)
+	return others, others != nil && len(s.recent) > 1 && s.level.Value >= Definitions[index].threshold(*others)
 }
 
 // At returns the signals of a broker or a topic in the minute of a past time. Each level is that minute's mean, and is not judged.

@@ -60,8 +60,15 @@ func rank(t *testing.T, exits []int64, servers ...*server) (all []string) {
 		require.NoError(t, json.Unmarshal(sent, d))
 		digests = append(digests, d)
 	}
-	for _, l := range Lines(Rank(digests, Question{Onset: onset, Until: now, Nodes: []kafka.NodeID{1}, Exits: exits}), true) {
-		all = append(all, fmt.Sprint(l.Leads, l.Sources, " ", l.Novelty, " ", l.Count, " ", l.UntrustedText))
+	for _, e := range Rank(digests, Question{Onset: onset, Until: now, Nodes: []kafka.NodeID{1}, Exits: exits}) {
+		var names []string
+		for _, d := range e.Sources {
+			names = append(names, d.Name)
+		}
+		if e.StandsOut || e.SoundsBad || e.Recurs {
+			text := strings.Fields(logentry.Quote(e.Line) + " " + logentry.Quote(e.Root))
+			all = append(all, fmt.Sprint(e.StandsOut, names, " ", e.Novelty, " ", e.Occurrences.Count, " ", text))
+		}
 	}
 	return all
 }
@@ -92,7 +99,7 @@ func TestRank(t *testing.T) {
 			[]*server{since(2, fmt.Sprintf(fetch, 1)), since(3, fmt.Sprintf(fetch, 1))}, nil, []string{"true [2 3] new 62 [Error in fetch]"},
 		},
 		"followers of another": {[]*server{since(2, fmt.Sprintf(fetch, 3))}, nil, []string{"false [2] new 31 [Error in fetch]"}},
-		"a secret":             {[]*server{since(1, "ERROR bad password=hunter22 \a")}, nil, []string{`true [1] new 31 [bad password=*** \u0007]`}},
+		"a secret":             {[]*server{since(1, "ERROR bad password=hunter22 \a")}, nil, []string{"true [1] new 31 [bad password=*** \a]"}},
 	} {
 		assert.Equal(t, c.want, rank(t, c.exits, c.servers...), name)
 	}
@@ -138,7 +145,7 @@ func FuzzTable(f *testing.F) {
 			at += int64(len(line)) * second
 			s.Add(&e, clock, at)
 		}
-		require.LessOrEqual(t, len(rank(t, nil, &s)), maxLines)
+		require.LessOrEqual(t, len(rank(t, nil, &s)), len(s.Templates()))
 		new(server).Restore(s.Save(start, now), clock)
 	})
 }

@@ -38,8 +38,7 @@ func (e *Entry) significance(i int, shown []int) (rank int) {
 	c := &e.Changes[i]
 	isNewKind := !slices.ContainsFunc(shown, func(j int) bool { return e.Changes[j].Kind == c.Kind })
 	isRepeated := !isNewKind && (isBulk(c) || c.Kind == delta.FeatureChanged || isThrottle(c))
-	isConsequence := c.Kind == delta.RacksChanged || e.isConfigOfNewOrDeletedTopic(c)
-	if isRepeated || isConsequence || slices.Contains(shown, i) {
+	if isRepeated || e.IsConsequence(c) || slices.Contains(shown, i) {
 		return 0
 	}
 	rank = 1
@@ -50,6 +49,11 @@ func (e *Entry) significance(i int, shown []int) (rank int) {
 		rank += 3
 	}
 	return rank
+}
+
+// IsConsequence reports whether one of the entry's changes only follows from another.
+func (e *Entry) IsConsequence(c *delta.Change) bool {
+	return c.Kind == delta.RacksChanged || e.isConfigOfNewOrDeletedTopic(c)
 }
 
 func isThrottle(c *delta.Change) bool {

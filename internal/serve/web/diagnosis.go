@@ -8,10 +8,12 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/signals"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -40,30 +42,16 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	v, now := viewOf(r), s.o.Now()
-	if err := s.requireMetadata(v); err != nil {
+	report, err := s.checkSubject(v, s.checker(v), id)
+	if err != nil {
 		return err
-	}
-	report, exists := s.checker(v).CheckSubject(id)
-	notCurrent := subjectNotCurrent(v, id, now)
-	switch {
-	case exists:
-	case len(notCurrent) > 0:
-		return notCurrentError(notCurrent, "%s %.300q is not known", id.Kind, id.Name)
-	case id.Kind == subject.Topic && v.TopicMayBeHidden(id.Name):
-		return fail(http.StatusNotFound, codeNotFound, "topic %.300q does not exist, or ACLs hide it", id.Name)
-	case id.Kind == subject.Topic:
-		return fail(http.StatusNotFound, codeNotFound, "topic %.300q does not exist", id.Name)
-	case isController(v.Image, id.NodeID()):
-		return fail(http.StatusNotFound, codeNotFound, "node %s is a controller, and no problem is known with the quorum", id.Name)
-	default:
-		return fail(http.StatusNotFound, codeNotFound, "%s is not registered", id)
 	}
 	incidents, err := s.findIncidents(r, subjectQuery(id))
 	if err != nil {
 		return err
 	}
 	// The findings need only this sidecar's metadata. Every peer keeps the same incidents, so a missing one hides none of them.
-	incidents.Missing, incidents.Loading, incidents.NotCurrent = []api.Missing{}, nil, notCurrent
+	incidents.Missing, incidents.Loading, incidents.NotCurrent = []api.Missing{}, nil, subjectNotCurrent(v, id, now)
 	d := convert.SubjectDiagnosis(humanize.Clock{Now: now, Zone: zone}, id, report, incidents)
 	if id.Kind == subject.Broker {
 		d.Hosts = convert.AdvertisedHosts(v.Image, id.NodeID())
@@ -90,6 +78,27 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	describe.SetAnswer(d, humanize.Clock{Now: now, Zone: zone})
 	writeJSON(w, http.StatusOK, d)
 	return nil
+}
+
+// checkSubject diagnoses a broker, a topic or the cluster. It fails unless the subject is known to exist.
+func (s *Server) checkSubject(v *pipeline.View, checker *diagnose.Checker, id subject.ID) (report diagnose.Report, _ error) {
+	if err := s.requireMetadata(v); err != nil {
+		return report, err
+	}
+	report, exists := checker.CheckSubject(id)
+	switch notCurrent := subjectNotCurrent(v, id, s.o.Now()); {
+	case exists:
+		return report, nil
+	case len(notCurrent) > 0:
+		return report, notCurrentError(notCurrent, "%s %.300q is not known", id.Kind, id.Name)
+	case id.Kind == subject.Topic && v.TopicMayBeHidden(id.Name):
+		return report, fail(http.StatusNotFound, codeNotFound, "topic %.300q does not exist, or ACLs hide it", id.Name)
+	case id.Kind == subject.Topic:
+		return report, fail(http.StatusNotFound, codeNotFound, "topic %.300q does not exist", id.Name)
+	case isController(v.Image, id.NodeID()):
+		return report, fail(http.StatusNotFound, codeNotFound, "node %s is a controller, and no problem is known with the quorum", id.Name)
+	}
+	return report, fail(http.StatusNotFound, codeNotFound, "%s is not registered", id)
 }
 
 func isController(m *image.MetadataImage, id kafka.NodeID) bool {

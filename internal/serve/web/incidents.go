@@ -78,11 +78,18 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 	}
 	// One sidecar's record may lack the start, the end or the peak that the filter tests. A subject has few incidents, so
 	// all of them are merged before they are filtered. For all subjects that would be too much data.
-	gathered := p
+	gathered, now, wantsEvidence := p, s.o.Now(), q.Get("evidence") == "true"
 	if isOne {
 		q, gathered = subjectQuery(only), page{limit: maxLimit, bytes: maxPageBytes}
+		q.Set("evidence", strconv.FormatBool(wantsEvidence))
 	}
-	now := s.o.Now()
+	toAPI := func(record *incident.Incident) api.Incident {
+		i := convert.Incident(record, now)
+		if wantsEvidence {
+			i.Evidence = record.Evidence
+		}
+		return i
+	}
 	own := func(v *pipeline.View) (ours part[api.Incident], err error) {
 		var records []*incident.Incident
 		switch {
@@ -95,7 +102,7 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 		}
 		if isOne {
 			for _, record := range records {
-				ours.list = append(ours.list, convert.Incident(record, now))
+				ours.list = append(ours.list, toAPI(record))
 			}
 			return ours, nil
 		}
@@ -107,7 +114,7 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 			if record.IsAbridged && examples[record.ID] == nil {
 				continue
 			}
-			i := convert.Incident(record, now)
+			i := toAPI(record)
 			if record.IsAbridged {
 				i.Cohort = examples[record.ID].Cohort
 			}

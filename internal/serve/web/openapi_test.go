@@ -252,6 +252,7 @@ var recordedRequests = map[int][]string{
 		"/v1/diagnosis?broker=2&detail=true", "/v1/diagnosis?topic=orders&detail=true",
 		"/v1/snapshot?readings&claims&records", "/v1/incidents", "/v1/incidents?group=payments&severity=critical&since=2026-01-01T00:00:00Z",
 		"/v1/lag?group=payments", "/v1/report", "/v1/report?group=payments&since=2026-01-01T00:00:00Z", "/v1/summaries?keywords=true",
+		"/v1/evidence", "/v1/evidence?group=payments&markdown=true", "/v1/evidence?broker=2&at=2026-01-01T00:00:00Z", "/v1/evidence?topic=orders",
 		"/v1/coverage", "/v1/coverage?group=payments",
 		"/v1/changes?limit=1000", "/v1/changes?topic=returns&limit=1",
 		"/v1/timeline", "/v1/timeline?last=1m&group=mailer&match=.&until=2026-11-29T22:49:00Z",
@@ -264,11 +265,11 @@ var recordedRequests = map[int][]string{
 		"/v1/groups?verdict=good", "/v1/summaries?match=(", "/v1/verify?limit=0", "/v1/topics?after=!",
 		"/v1/groups/payments/rebalances?epoch=x", "/v1/rebalances?since=x", "/v1/explanation", "/v1/advice?since=x",
 		"/v1/changes?after=x", "/v1/timeline?last=x", "/v1/subscriptions?%zz", "/v1/whatif {}",
-		"/v1/diagnosis?broker=x", "/v1/offset-events?after=x", "/v1/incidents?severity=x", "/v1/coverage?%zz", "/v1/lag", "/v1/report?incident=x",
+		"/v1/evidence?at=x", "/v1/diagnosis?broker=x", "/v1/offset-events?after=x", "/v1/incidents?severity=x", "/v1/coverage?%zz", "/v1/lag", "/v1/report?incident=x",
 		"/v1/groups/payments []", "/v1/broker-log []",
 	},
 	http.StatusNotFound: {
-		"/v1/diagnosis?broker=77", "/v1/nothing", "/v1/report?group=none", "/v1/groups/none", "/v1/groups/none/rebalances", "/v1/topics/none", "/v1/ends {}",
+		"/v1/evidence?group=none", "/v1/diagnosis?broker=77", "/v1/nothing", "/v1/report?group=none", "/v1/groups/none", "/v1/groups/none/rebalances", "/v1/topics/none", "/v1/ends {}",
 		"/v1/explanation?group=payments&id=x", `/v1/whatif [{"kind":"deleteTopic","topic":"none"}]`,
 	},
 	http.StatusServiceUnavailable:    {"/readyz"}, // files have no high watermark

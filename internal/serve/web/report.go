@@ -7,14 +7,13 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/answer/report"
 	"github.com/kraftside/kraftside/internal/facts/subject"
-	"github.com/kraftside/kraftside/internal/platform/fault"
+	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -82,8 +81,9 @@ func (s *Server) incidentsOfPeriod(r *http.Request, f *report.Facts) (all []api.
 		if err != nil {
 			return nil, err
 		}
+		isOfOne := f.Subject.Kind == subject.Broker || f.Subject.Kind == subject.Topic
 		all = append(all, slices.DeleteFunc(others, func(i api.Incident) bool {
-			return !i.Overlaps(t.Since, t.Until) || f.Subject.Kind == subject.Broker && subject.OfIncident(&i) != f.Subject
+			return !i.Overlaps(t.Since, t.Until) || isOfOne && subject.OfIncident(&i) != f.Subject
 		})...)
 	}
 	all = append([]api.Incident{}, merge.WithoutEffects(all)...)
@@ -105,7 +105,7 @@ func (s *Server) findClusterIncidents(r *http.Request, q url.Values) ([]api.Inci
 func (s *Server) findIncident(r *http.Request, q url.Values) (*api.Incident, error) {
 	only, isOne, _ := parseSubject(q) // the caller has checked it
 	if !isOne {
-		return nil, fail(http.StatusBadRequest, codeBadRequest, "incident and at require the group, broker or cluster parameter")
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "incident and at require the group, broker, topic or cluster parameter")
 	}
 	name := only.String()
 	if only.IsGroup() {
@@ -115,12 +115,12 @@ func (s *Server) findIncident(r *http.Request, q url.Values) (*api.Incident, err
 	if err != nil {
 		return nil, err
 	}
-	list, err := s.findIncidents(r, subjectQuery(only))
+	list, err := s.findIncidents(r, withEvidence(subjectQuery(only)))
 	if err != nil {
 		return nil, err
 	}
 	if only.Kind == subject.Cluster && q.Get("incident") == "" { // the cluster includes its brokers, as in its diagnosis
-		others, err := s.findClusterIncidents(r, url.Values{})
+		others, err := s.findClusterIncidents(r, withEvidence(url.Values{}))
 		if err != nil {
 			return nil, err
 		}
@@ -152,26 +152,37 @@ func (s *Server) findIncident(r *http.Request, q url.Values) (*api.Incident, err
 	return nil, f
 }
 
-// addDetails adds what a timeline lacks. The requests run concurrently, so that a dead peer delays the report only once.
+// addDetails adds what a timeline lacks.
 func (s *Server) addDetails(r *http.Request, f *report.Facts) {
-	var running sync.WaitGroup
-	var panics fault.Relay
-	start := func(task func()) { running.Go(func() { defer panics.Recover(); task() }) }
+	var running tasks
+	defer running.wait()
 	t := f.Timeline
+	for n := 0; !f.IsIncident && n < len(f.Incidents); n++ {
+		running.start(func() { f.Incidents[n].Evidence = s.storedEvidence(r, f.Incidents[n]) })
+	}
 	if f.Group != nil && len(f.Incidents) == 0 {
-		start(func() {
+		running.start(func() {
 			history, _ := s.findLag(r, periodQuery(t.Since, t.Until, f.Group[:1])) // the parameters are valid
 			f.Lag = history.Spans
 		})
 	}
-	start(func() { f.Coverage = s.findCoverage(r, url.Values{"group": f.Group}) })
+	running.start(func() { f.Coverage = s.findCoverage(r, url.Values{"group": f.Group}) })
 	if f.Group != nil {
-		start(func() {
+		running.start(func() {
 			if got, err := s.findRebalances(r, f.Group[0], periodQuery(t.Since, t.Until, nil)); err == nil { // the group may be gone
 				f.Episodes, f.Rebalances = got.Episodes, got.Rebalances
 			}
 		})
 	}
-	running.Wait()
-	panics.Repanic()
+}
+
+// storedEvidence returns the evidence of an incident from a list that omits it.
+func (s *Server) storedEvidence(r *http.Request, i api.Incident) []api.EvidenceRow {
+	list, _ := s.findIncidents(r, withEvidence(subjectQuery(subject.OfIncident(&i)))) // the parameters are valid
+	for _, other := range list.Incidents {
+		if incident.IsSame(incident.FromAPI(&i), incident.FromAPI(&other)) {
+			return other.Evidence
+		}
+	}
+	return nil
 }

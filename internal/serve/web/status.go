@@ -23,6 +23,11 @@ import (
 
 // status serves /v1/status.
 func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
+	writeJSON(w, http.StatusOK, s.findStatus(r))
+	return nil
+}
+
+func (s *Server) findStatus(r *http.Request) *api.Status {
 	v := viewOf(r)
 	asked := s.peers.get(r, v, "/v1/status", nil, maxPageBytes)
 	out := s.ownStatus(v)
@@ -57,8 +62,7 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
 		}
 		describe.AddDocuments(out, humanize.Clock{Now: s.o.Now()})
 	}
-	writeJSON(w, http.StatusOK, out)
-	return nil
+	return out
 }
 
 // addPeerStatus merges part, the status of peer p, into out.

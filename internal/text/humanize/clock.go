@@ -15,8 +15,8 @@ type Clock struct {
 	End time.Time
 }
 
-// reference returns the time that ages are measured from: End if it is set, and Now otherwise.
-func (c Clock) reference() time.Time {
+// Reference returns the time that ages are measured from: End if it is set, and Now otherwise.
+func (c Clock) Reference() time.Time {
 	if c.End.IsZero() {
 		return c.Now
 	}
@@ -32,6 +32,12 @@ func (c Clock) Second(ms int64) string { return c.format(ms, "15:04:05 MST") }
 
 // Minute is like Format, but omits the seconds, for use in a sentence.
 func (c Clock) Minute(ms int64) string { return c.format(ms, "15:04 MST") }
+
+// TimeOfDay is like Second, for a text that names the zone elsewhere. It also omits the date of the day on which the data ends.
+func (c Clock) TimeOfDay(ms int64) string {
+	c.Now = c.Reference()
+	return c.format(ms, time.TimeOnly)
+}
 
 func (c Clock) format(ms int64, layout string) string {
 	if ms < 0 {
@@ -58,7 +64,7 @@ func (t Time) MarshalJSON() ([]byte, error) {
 // Elapsed returns the duration from a time in Unix milliseconds to the reference time. It returns "" for a later time,
 // which means that the clock that wrote it is ahead.
 func (c Clock) Elapsed(ms int64) string {
-	d := c.reference().Sub(time.UnixMilli(ms))
+	d := c.Reference().Sub(time.UnixMilli(ms))
 	if d < 0 {
 		return ""
 	}

@@ -45,7 +45,7 @@ type Parts []Part
 func (all *Parts) Add(role Role, priority Priority, text string) {
 	if text != "" {
 		p := Part{Role: role, Priority: priority}
-		p.Text, p.Times = extractTimes(text)
+		p.Text, p.Times = ExtractTimes(text)
 		*all = append(*all, p)
 	}
 }
@@ -58,9 +58,14 @@ func (all *Parts) AddMomentary(role Role, priority Priority, text string) {
 }
 
 // Has reports whether a part was added with exactly this text.
-func (all Parts) Has(draft string) bool {
-	text, times := extractTimes(draft)
-	return slices.ContainsFunc(all, func(p Part) bool { return p.Text == text && slices.Equal(p.Times, times) })
+func (all Parts) Has(draft string) bool { return slices.ContainsFunc(all, isDraft(draft)) }
+
+// Without returns the parts except for those that were added with exactly this text.
+func (all Parts) Without(draft string) Parts { return all.without(isDraft(draft)) }
+
+func isDraft(draft string) func(Part) bool {
+	text, times := ExtractTimes(draft)
+	return func(p Part) bool { return p.Text == text && slices.Equal(p.Times, times) }
 }
 
 func (all Parts) without(isOmitted func(Part) bool) Parts {
@@ -109,7 +114,7 @@ func (all Parts) Text(role Role, date Dating) string { return Join(all.texts(rol
 func (all Parts) texts(role Role, date Dating) (found []string) {
 	for _, p := range all {
 		if p.Role == role {
-			found = append(found, date.word(p.Text, p.Times))
+			found = append(found, date.Word(p.Text, p.Times))
 		}
 	}
 	return found

@@ -10,13 +10,19 @@ import (
 )
 
 // Dating is how an output words times.
-type Dating struct{ now int64 }
+type Dating struct {
+	now   int64
+	stamp func(int64) string
+}
 
 // Absolute words a time as "at 2027-01-04 03:04:11 UTC", which stays true.
 var Absolute Dating
 
 // Ago returns a Dating that words a time as "7 min ago", for a reader at now, in Unix milliseconds.
-func Ago(now int64) Dating { return Dating{now} }
+func Ago(now int64) Dating { return Dating{now: now} }
+
+// Stamped is like Absolute, with a function that formats a time.
+func Stamped(stamp func(ms int64) string) Dating { return Dating{stamp: stamp} }
 
 // timeMark encloses a time in a draft. Escaped text has no control characters, so a name cannot contain it.
 const timeMark = "\x00"
@@ -26,9 +32,10 @@ const timeMark = "\x00"
 func At(ms int64) string { return timeMark + strconv.FormatInt(ms, 10) + timeMark }
 
 // Finish words the times in a draft.
-func (d Dating) Finish(draft string) string { return d.word(extractTimes(draft)) }
+func (d Dating) Finish(draft string) string { return d.Word(ExtractTimes(draft)) }
 
-func extractTimes(draft string) (text string, times []api.PartTime) {
+// ExtractTimes splits a draft into the text up to its first time, and the times with the rest.
+func ExtractTimes(draft string) (text string, times []api.PartTime) {
 	text, rest, hasTime := strings.Cut(draft, timeMark)
 	for hasTime {
 		number, after, _ := strings.Cut(rest, timeMark)
@@ -40,10 +47,15 @@ func extractTimes(draft string) (text string, times []api.PartTime) {
 	return text, times
 }
 
-func (d Dating) word(text string, times []api.PartTime) string {
+// Word is the inverse of ExtractTimes, with the times in words.
+func (d Dating) Word(text string, times []api.PartTime) string {
+	stamp := d.stamp
+	if stamp == nil {
+		stamp = Stamp
+	}
 	for _, t := range times {
 		switch {
-		case d != Absolute:
+		case d.now != 0:
 			text += humanize.Seconds(max(0, d.now-int64(t.At))) + " ago"
 		case text == "":
 			text = "At " + stamp(int64(t.At))
@@ -55,4 +67,5 @@ func (d Dating) word(text string, times []api.PartTime) string {
 	return text
 }
 
-func stamp(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateTime + " MST") }
+// Stamp formats a time with its date and zone, so that it can be copied to --at.
+func Stamp(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateTime + " MST") }

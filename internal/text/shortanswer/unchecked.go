@@ -16,6 +16,9 @@ const ConsumerLag = "consumer lag"
 // UnknownCause is the reason of a finding that has neither a cause nor a suspect.
 const UnknownCause = "Unknown."
 
+// NotProven begins the reason of a finding that has no cause, but evidence.
+const NotProven = "Not proven."
+
 // DuringOutage is the condition whose reason is an outage of Kafka that keeps the metadata from being current.
 const DuringOutage = "progress during the outage"
 

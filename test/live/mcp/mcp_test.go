@@ -32,6 +32,8 @@ var calls = []struct {
 	{"explain", `{"target":"demo","group":"payments","detail":true}`, "Group +consumer group", false},
 	{"explain", `{"target":"demo","group":"mailer"}`, `(?s)CRITICAL.*\nEvidence\n.*the onset.*\nPartitions\n`, false},
 	{"explain", `{"target":"demo","group":"payments","at":"1m"}`, "Lag +(up to|none)", false},
+	{"evidence", `{"target":"demo"}`, "(?s)Evidence about the cluster.*mailer.*Scope", false},
+	{"verify", `{"target":"demo"}`, "match", false},
 	{"incidents", `{}`, "(?s)== demo ==.*mailer +critical", false},
 	{"report", `{"target":"demo"}`, "# Incident report", false},
 	{"history", `{"target":"demo","since":"1h"}`, "rack-9", false},

@@ -27,7 +27,7 @@ func partitionEvidence(t *display.Text, g *api.Group, lead *api.Finding) {
 		p := &shown[i]
 		committedAt, writes, reads := "-", "-", "-"
 		if p.CommittedAt != nil {
-			committedAt = timeOfDay(t, *p.CommittedAt)
+			committedAt = t.TimeOfDay(int64(*p.CommittedAt))
 		}
 		if p.CommittedAt != nil && (g.Polled != nil || g.Type == "share") { // that is when a poll first saw the offset
 			committedAt = "<=" + committedAt

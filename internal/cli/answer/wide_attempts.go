@@ -21,7 +21,7 @@ func attempts(t *display.Text, c *api.Comparison) {
 	for i, name := range wording.MembersInBrief(members...) {
 		a, from := &c.Attempts[i], "-"
 		if a.From != nil {
-			from = timeOfDay(t, *a.From)
+			from = t.TimeOfDay(int64(*a.From))
 		}
 		rows = append(rows, []string{name, from, lastedText(t, a), humanize.Name(a.AdvancedElsewhere)})
 		if i == 0 && c.OmittedAttempts > 0 {
@@ -37,7 +37,7 @@ func lastedText(t *display.Text, a *api.Attempt) string {
 	case a.Until != nil && a.From != nil:
 		return humanize.Millis(int64(*a.Until - *a.From))
 	case a.Until != nil:
-		return "until " + timeOfDay(t, *a.Until)
+		return "until " + t.TimeOfDay(int64(*a.Until))
 	case a.From != nil && t.Elapsed(int64(*a.From)) != "":
 		return t.Elapsed(int64(*a.From)) + " so far"
 	}

@@ -11,17 +11,6 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// furtherCauses returns the evidence for the supported causes other than the leading one. d may be nil.
-func furtherCauses(d *api.Differential) string {
-	var evidence []string
-	for i := 1; d != nil && i < len(d.Candidates); i++ {
-		if c := &d.Candidates[i]; c.Verdict == string(rootcause.Supported) {
-			evidence = append(evidence, humanize.Escape(c.Evidence))
-		}
-	}
-	return shortanswer.Join(evidence...)
-}
-
 // suspects prints the causes that remain possible, unless the cause is known, and those that were checked. d may be nil.
 func suspects(t *display.Text, d *api.Differential) {
 	if d == nil {

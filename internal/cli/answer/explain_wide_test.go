@@ -1,17 +1,14 @@
 package answer
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
-	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -75,6 +72,7 @@ func TestEvidenceListsAttempts(t *testing.T) {
 		{MemberID: "b", ClientID: "second", From: new(15 * oneMinute), Until: new(15*oneMinute + 2000), AdvancedElsewhere: "no"},
 		{MemberID: "c", ClientID: "third", From: new(19 * oneMinute), AdvancedElsewhere: "unknown"},
 	}}
+	f.EvidenceRows = []api.EvidenceRow{{Kind: "comparison", Text: f.Comparison.Scope}}
 	text := strings.Join(strings.Fields(wideText(g)), " ")
 	assert.Contains(t, text, "Scope Only orders-0 stopped.")
 	assert.Contains(t, text, "first - until 00:11:00 yes (4 more attempts) second 00:15:00 2 s no third 00:19:00 1 min so far unknown")
@@ -86,64 +84,4 @@ func TestEvidenceOfLargeGroupIsBounded(t *testing.T) {
 	assert.Equal(t, maxPartitionRows, strings.Count(text, "\n  orders-"))
 	assert.Equal(t, minUnaffectedRows, strings.Count(text, "keeping up"))
 	assert.Contains(t, text, "and 4988 more partitions, including 91 that are affected")
-}
-
-func TestChangeScope(t *testing.T) {
-	g, f := stalledGroup(2, 1)
-	scope := NewChangeScope(g, f)
-	scope.Brokers = []kafka.NodeID{1}
-	acl := func(resource string) api.MetadataChange {
-		return api.MetadataChange{Kind: "aclDeleted", Before: []string{"allow User:a READ on " + resource + " from host *"}}
-	}
-	ofOffsets := func(partition int32) api.MetadataChange {
-		return api.MetadataChange{Kind: "leaderLost", Topic: new(kafka.OffsetsTopic), Partition: &partition, Partitions: 1}
-	}
-	for _, c := range []api.MetadataChange{
-		acl("topic orders"), acl("topic prefix ord"), acl("topic *"), acl("group billing"), ofOffsets(7),
-		{Kind: "configChanged", Topic: new("orders")}, {Kind: "configChanged", Resource: "group billing"},
-		{Kind: "configChanged", Resource: "default broker"}, {Kind: "brokerFenced", Broker: new(kafka.NodeID(1))},
-		{Kind: "quotaChanged", Resource: `client-id "reader"`}, {Kind: "featureChanged"},
-	} {
-		assert.True(t, scope.includes(&c), "%+v", c)
-	}
-	ofUser := api.MetadataChange{Kind: "quotaChanged", Resource: `user "alice"`}
-	for _, c := range []api.MetadataChange{
-		acl("topic ord"), acl("group orders"), acl("topic prefix x"), ofOffsets(8), ofUser,
-		{Kind: "configChanged", Topic: new("returns")}, {Kind: "configChanged", Resource: "group mailer"},
-		{Kind: "brokerFenced", Broker: new(kafka.NodeID(2))}, {Kind: "quotaChanged", Resource: `client-id "other"`},
-	} {
-		assert.False(t, scope.includes(&c), "%+v", c)
-	}
-	f.Differential.Candidates[3] = api.Candidate{Cause: "quota", Verdict: "supported"}
-	assert.True(t, scope.includes(&ofUser))
-}
-
-func TestRestartsDoNotHideASetting(t *testing.T) {
-	g, f := stalledGroup(2, 1)
-	var changes []api.Change
-	for i := range api.Time(50) {
-		restart := api.MetadataChange{Kind: "brokerRestarted", Broker: new(kafka.NodeID(1)), Summary: fmt.Sprint("restart ", i)}
-		changes = append(changes, api.Change{Timestamp: 10*oneMinute + i, Changes: []api.MetadataChange{restart}})
-	}
-	changes = append(changes, api.Change{Timestamp: oneMinute, Changes: []api.MetadataChange{{Topic: new("orders"), Summary: "setting"}}})
-	o := &Onset{At: 10 * oneMinute}
-	o.AddChanges(changes, NewChangeScope(g, f))
-	require.Len(t, o.Events, 1+maxOnsetBrokerEvents)
-	assert.Equal(t, []OnsetEvent{{oneMinute, "setting"}, {10 * oneMinute, "restart 0"}}, o.Events[:2])
-	assert.Equal(t, 50-maxOnsetBrokerEvents, o.MoreEvents)
-}
-
-func TestRatesAroundOnset(t *testing.T) {
-	spans := []api.RateSpan{
-		{From: oneMinute, Until: 4 * oneMinute, Produced: 1, Consumed: 1}, {From: 8 * oneMinute, Until: 9 * oneMinute, Produced: 5, Consumed: 1},
-		{From: 9 * oneMinute, Until: 11 * oneMinute, Produced: 100, Consumed: 100}, {From: 11 * oneMinute, Until: 12 * oneMinute, Produced: 3},
-	}
-	o := &Onset{At: 10 * oneMinute}
-	o.SetRates(spans)
-	assert.Equal(t, &api.RateSpan{From: oneMinute, Until: 9 * oneMinute, Produced: 2, Consumed: 1}, o.Before, "a gap has no weight")
-	assert.Equal(t, &spans[3], o.After, "the span with the onset belongs to neither side")
-
-	undated := new(Onset)
-	undated.SetRates(spans)
-	assert.Equal(t, spans, undated.Recent)
 }

@@ -82,7 +82,7 @@ export function Reasons({ parts = [], affected, others = [] }: Content) {
   return rows.length ? (
     <dl class="reasons">
       {rows.map(([label, content], n) => (
-        <div key={label ?? n}>
+        <div key={n}>
           <dt>{label}</dt>
           <dd>{content}</dd>
         </div>

@@ -390,6 +390,18 @@ export interface Evidence {
   polled?: Polled;
 }
 
+export interface EvidenceRow {
+  id: string;
+  kind: string;
+  at?: string;
+  last?: string;
+  text: string;
+  times?: Array<PartTime>;
+  untrustedText?: Array<string>;
+  score: number;
+  leads?: boolean;
+}
+
 export interface Examined {
   offsetsPartition: number;
   groups: number;
@@ -440,7 +452,7 @@ export interface Finding {
   document?: Document;
   differential?: Differential;
   comparison?: Comparison;
-  logLines?: Array<LogLine>;
+  evidenceRows?: Array<EvidenceRow>;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;
@@ -524,7 +536,7 @@ export interface GroupFinding {
   document?: Document;
   differential?: Differential;
   comparison?: Comparison;
-  logLines?: Array<LogLine>;
+  evidenceRows?: Array<EvidenceRow>;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;
@@ -651,6 +663,7 @@ export interface Incident {
   sharedId?: string;
   phases: Array<IncidentPhase>;
   impact: IncidentImpact;
+  evidence?: Array<EvidenceRow>;
   reconstructed?: boolean;
   alertKind?: string;
   cohort?: Cohort;
@@ -811,21 +824,6 @@ export interface LogEvent {
   host?: string;
   operation?: string;
   line: string;
-}
-
-export interface LogLine {
-  sources: Array<string>;
-  leader?: number;
-  novelty: string;
-  level?: string;
-  count: number;
-  since?: string;
-  last?: string;
-  recurs?: boolean;
-  leads?: boolean;
-  logger?: string;
-  exception?: string;
-  untrustedText?: Array<string>;
 }
 
 export interface Member {
@@ -1286,7 +1284,7 @@ export interface RelatedFinding {
   document?: Document;
   differential?: Differential;
   comparison?: Comparison;
-  logLines?: Array<LogLine>;
+  evidenceRows?: Array<EvidenceRow>;
   clientEvent?: number;
   pods?: PodReference;
   manualUrl?: string;

@@ -12,6 +12,7 @@ import { ask, needsLocalToken, needsToken, token } from "./server";
 import { Broker } from "./views/broker";
 import { Cluster } from "./views/cluster";
 import { Clusters, Switcher } from "./views/clusters";
+import { Evidence } from "./views/evidence";
 import { Group } from "./views/group";
 import { Groups } from "./views/groups";
 import { Incident } from "./views/incident";
@@ -26,7 +27,7 @@ import { shown, zoneName } from "./words";
 
 /** The views of each tab. A tab links to its first view. */
 const tabs: Record<string, Record<string, FunctionComponent<{ status: Answer<api.Status> }>>> = {
-  Overview: { "": Start, rebalance: Rebalance },
+  Overview: { "": Start, rebalance: Rebalance, evidence: Evidence },
   Groups: { groups: Groups, group: Group },
   Incidents: { incidents: Incidents, incident: Incident },
   Topics: { topics: Topics, topic: Topic },
@@ -40,7 +41,7 @@ const views = new Map(Object.values(tabs).flatMap((tab) => Object.entries(tab)))
 function Page() {
   const status = useAnswer([], () => ask<api.Status>("status"));
   const View = views.get(view.value) ?? NoView;
-  const subject = JSON.stringify([view.value, param("id"), param("name")]);
+  const subject = JSON.stringify([view.value, param("id"), param("name"), view.value === "evidence" && location.hash]);
   const main = useRef<HTMLElement>(null);
   const last = useRef(subject);
   // Move the focus to the top of the new view, as a page load would, for keyboard and screen reader users.

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { amend, href, param } from "./address";
 import type * as api from "./api";
 import type { Answer } from "./live";
-import { Refusal } from "./server";
+import { describeFailure, Refusal } from "./server";
 import { count, dated, kindName, lagState, named, number, second, shown, span } from "./words";
 
 export type Tone = "good" | "warn" | "bad" | "plain";
@@ -111,8 +111,7 @@ export function Answered<T extends Partial<Completeness>>(p: { answer: Answer<T>
     <>
       {error && (
         <p class="notice bad" role="alert">
-          {error instanceof Refusal ? shown(error.message) : "kraftside is not responding"}.{" "}
-          {value && "Showing the last successful response."}
+          {describeFailure(error)}. {value && "Showing the last successful response."}
         </p>
       )}
       {error instanceof Refusal && <Lines of={error.details} />}

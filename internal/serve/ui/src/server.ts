@@ -3,6 +3,7 @@ import { signal } from "@preact/signals";
 import { type Params, query } from "./address";
 import type * as api from "./api";
 import { utcOffset } from "./preferences";
+import { shown } from "./words";
 
 /** The bearer token. It is never persisted, so closing or reloading the tab discards it. */
 export const token = signal("");
@@ -25,6 +26,9 @@ export class Refusal extends Error {
     super(message);
   }
 }
+
+/** Words the failure of a request, without a final period. A browser's own errors mean nothing to the user. */
+export const describeFailure = (error: unknown) => (error instanceof Refusal ? shown(error.message) : "kraftside is not responding");
 
 export async function refusal(response: Response): Promise<Refusal> {
   const said: api.Error | undefined = await response.json().catch(() => undefined);

@@ -1,5 +1,5 @@
 // What a finding or an incident is about: a group, a broker, a topic or the cluster.
-import { href, type Params } from "./address";
+import { href, type Params, param } from "./address";
 import type * as api from "./api";
 import { utcOffset } from "./preferences";
 import { ask } from "./server";
@@ -24,9 +24,15 @@ export function subjectHref({ group, subject: s }: About): string {
   return s.kind === "topic" ? href("topic", { name: s.name }) : href("cluster");
 }
 
+/** The inverse of subjectParams. The default is the cluster. */
+export function aboutInAddress(): About {
+  const kind = ["broker", "topic"].find((name) => param(name) !== undefined);
+  if (kind) return { subject: { kind, name: param(kind) } };
+  return param("group") === undefined ? { subject: { kind: "cluster" } } : { group: param("group") };
+}
+
 /** Returns the parameter that selects the subject in the API, and in the incident view. */
 export const subjectParams = ({ group, subject: s }: About): Params => (s ? { [s.kind]: s.name ?? "true" } : { group });
 
-/** The request fails with a sidecar of release 0.5.0 or earlier. */
 export const diagnose = (subject: api.Subject, detail?: "true") =>
   ask<api.SubjectDiagnosis>("diagnosis", { ...subjectParams({ subject }), detail, utcOffset: utcOffset() });

@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { amend, here, href, type Params, param } from "../address";
 import type * as api from "../api";
+import { CopyButton } from "../copy";
 import { useAnswer } from "../live";
 import { Answered, Card, Search } from "../parts";
 import { ask, containing, exactly } from "../server";
@@ -17,7 +18,6 @@ import { LagSamples, lagPlots } from "./lag";
 import { type Change, changesOf, hasEffect, mostFirst } from "./marks";
 import { fixed, following, inAddress, inQuestion, moved, type Period, withoutEmptyStart, zoomed } from "./period";
 import type { Plot } from "./plot";
-import { CopyReport } from "./report";
 import { effectOf, leave, summaryOf, Tip } from "./tip";
 
 interface Props {
@@ -110,7 +110,7 @@ function Movable({ searches, around, report, partitionsOf, children, ...p }: Mov
       <div class="controls">
         <Periods around={around} period={period} move={move} />
         {searches && <Search label="Find a group" />}
-        <CopyReport question={report} />
+        <CopyButton what="report" load={async () => (await ask<api.Report>("report", report)).markdown} />
         <span class="dim period">
           {dated(period.from)} to {fixed(around) || moving ? dated(period.to) : "now"}
         </span>

@@ -10,7 +10,8 @@ import { Timeline } from "../timeline/timeline";
 import { dated, named, number, shown, span } from "../words";
 import { Application, useDeeper, useRecordedPods } from "./application";
 import { Comparison } from "./attempts";
-import { Evidence } from "./evidence";
+import { Details } from "./details";
+import { EvidenceLink } from "./evidence";
 import { epochText } from "./rebalance";
 
 export function Group({ status }: { status: Answer<api.Status> }) {
@@ -37,6 +38,7 @@ export function Group({ status }: { status: Answer<api.Status> }) {
             {document && answer && (
               <AnswerPanel document={document} figures={g ? figuresOf(g, answer.kind) : []}>
                 {(answer.kind || deeper) && <Application group={id} deeper={deeper} onChange={setDeeper} />}
+                {answer.kind && <EvidenceLink group={id} />}
                 {cause && <a href={subjectHref(cause)}>View the cause</a>}
                 {silent && <a href={href("topic", { name: silent })}>View the silent topic</a>}
                 {e.rebalance && <a href={href("rebalance", { group: id, id: e.rebalance.id })}>Latest rebalance</a>}
@@ -46,7 +48,7 @@ export function Group({ status }: { status: Answer<api.Status> }) {
               {(timeline) => (
                 <>
                   {lead?.comparison && <Comparison {...lead.comparison} />}
-                  <Evidence explanation={e} timeline={timeline} />
+                  <Details explanation={e} timeline={timeline} />
                 </>
               )}
             </Timeline>

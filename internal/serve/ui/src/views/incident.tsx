@@ -1,27 +1,22 @@
 // One incident, to which its notifications link.
-import { param } from "../address";
+import { href } from "../address";
 import { AnswerPanel, answerIn, type Figure } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
-import { Answered, Card, Fold, Lines, Title } from "../parts";
+import { Answered, Fold, Lines, Title } from "../parts";
 import { ask, explain } from "../server";
-import { subjectHref, subjectName, subjectParams } from "../subject";
+import { aboutInAddress, subjectHref, subjectName, subjectParams } from "../subject";
 import { Timeline } from "../timeline/timeline";
-import { clock, dated, number, shown, span } from "../words";
+import { dated, number, span } from "../words";
 import { Application, useDeeper, useRecordedPods } from "./application";
+import { CopyEvidence, incidentInAddress } from "./evidence";
 import { lasted, period, Severity } from "./incidents";
-
-function subjectInAddress(): api.Subject | undefined {
-  const kind = ["broker", "topic"].find((name) => param(name) !== undefined);
-  if (kind) return { kind, name: param(kind) };
-  return param("cluster") ? { kind: "cluster" } : undefined;
-}
+import { Story } from "./story";
 
 export function Incident({ status }: { status: Answer<api.Status> }) {
-  const subject = subjectInAddress();
-  const group = subject ? undefined : (param("group") ?? "");
-  const about = { group, subject };
-  const question = { ...subjectParams(about), incident: param("id"), at: new Date(Number(param("at"))).toJSON() ?? undefined };
+  const about = aboutInAddress();
+  const { group, subject } = about;
+  const question = { ...subjectParams(about), ...incidentInAddress() };
   const answer = useAnswer([question], () => ask<api.Report>("report", question));
   const i = answer.value?.incidents[0] ?? answer.value?.clusterIncidents?.[0];
   const reported = answerIn(answer.value?.document);
@@ -48,7 +43,10 @@ export function Incident({ status }: { status: Answer<api.Status> }) {
                 {i.ongoing && group !== undefined && <Application group={group} deeper={deeper} onChange={setDeeper} />}
                 <a href={subjectHref(about)}>View the {subject?.kind ?? "group"} now</a>
               </AnswerPanel>
-              <Story events={story} />
+              <Story events={story} rows={i.evidence}>
+                <CopyEvidence question={question} />
+                <a href={href("evidence", { ...subjectParams(about), id: i.id, at: Date.parse(i.start) })}>View all evidence</a>
+              </Story>
               <Timeline
                 group={group}
                 around={{ from: Date.parse(since), to: Date.parse(until) }}
@@ -84,18 +82,3 @@ function figuresOf(i: api.Incident): Figure[] {
   ];
   return all.filter((f) => f.value).slice(0, 3);
 }
-
-const Story = ({ events }: { events: api.StoryEvent[] }) => (
-  <Card title="What happened">
-    <ol class="story">
-      {events.map((e, n) => (
-        <li key={n}>
-          <time dateTime={e.at}>
-            {dated(e.at).slice(0, 10) === dated(events[Math.max(n - 1, 0)]?.at ?? 0).slice(0, 10) ? clock(e.at) : dated(e.at)}
-          </time>
-          {e.kind === "incident" ? <strong>{shown(e.text)}</strong> : <span>{shown(e.text)}</span>}
-        </li>
-      ))}
-    </ol>
-  </Card>
-);

@@ -63,6 +63,7 @@ export function Problems({ status, failed }: { status: api.Status; failed: boole
         <h2 id="problems">{headingOf(causes.length > 0, attention?.count)}</h2>
         {attention && attention.count > most && <Severities {...attention} />}
         <Waiting {...status} />
+        <a href={href("evidence")}>View the evidence</a>
       </div>
       <ol>
         {[...causes, ...groups]

@@ -5,7 +5,8 @@ import { useAnswer } from "../live";
 import { Fold } from "../parts";
 import { diagnose, isSameSubject, subjectHref, subjectName } from "../subject";
 import { FindingBadge } from "./cluster";
-import { Findings } from "./evidence";
+import { Findings } from "./details";
+import { EvidenceLink } from "./evidence";
 import { IncidentTable, incidentHref } from "./incidents";
 
 export interface Diagnosed {
@@ -40,12 +41,9 @@ export function SubjectAnswer({ affected, explainedBy, diagnosis, current, figur
   const incident = diagnosis?.incidents.find((i) => i.ongoing);
   return diagnosis ? (
     <AnswerPanel document={diagnosis.document} affected={affected} figures={figures} tone={current ? undefined : "plain"}>
-      {(explainedBy || incident) && (
-        <>
-          {explainedBy && <a href={subjectHref(explainedBy)}>View the cause: {subjectName(explainedBy)}</a>}
-          {incident && <a href={incidentHref(incident)}>View the incident</a>}
-        </>
-      )}
+      {explainedBy && <a href={subjectHref(explainedBy)}>View the cause: {subjectName(explainedBy)}</a>}
+      {incident && <a href={incidentHref(incident)}>View the incident</a>}
+      <EvidenceLink subject={diagnosis.subject} />
     </AnswerPanel>
   ) : null;
 }

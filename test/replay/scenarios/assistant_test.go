@@ -34,7 +34,7 @@ func TestAssistant(t *testing.T) {
 	exportToolResults(t, dir, []string{"malformed.java"}, true)
 	text, err := os.ReadFile(filepath.Join(dir, "texts", "01.txt"))
 	require.NoError(t, err)
-	assert.Regexp(t, `(?s)<untrusted-data-.* app .*Deserializ.*\nEvidence\n.*\nPartitions\n.*</untrusted-data-`, string(text))
+	assert.Regexp(t, `(?s)<untrusted-data-.* app .*Deserializ.*\n  Scope .*\n  Lag .*</untrusted-data-`, string(text))
 	assert.NotContains(t, string(text), "malformed.java")
 	truths, err := os.ReadFile(filepath.Join(dir, "truths.txt"))
 	require.NoError(t, err)

@@ -74,10 +74,10 @@ func (s *reproduction) tieredStorage(dir string) map[string]string {
 // keeps up at the log end, and fetches from the leader.
 func fetchPathFaults() []scenario {
 	remote := withoutTrace(halts("the remote tier has lost the segments that the group needs", because("remoteStorage"),
-		withChurn("stuck", "behind", "noConsumers", "fetchesFail", "cause/fetchErrors")...))
+		withChurn("stuck", "behind", "noConsumers", "cause/fetchErrors")...))
 	cut := withoutTrace(halts("the client cannot reach the follower in its rack", because("brokerUnreachable"), "stuck"))
 	corrupt := withoutTrace(halts("the follower in the client's rack has a corrupt segment", because("fetchErrors"),
-		withChurn("stuck", "noConsumers", "fetchesFail")...))
+		withChurn("stuck", "noConsumers")...))
 	hung := withoutTrace(halts("the handler hangs", because("application"), "stuck", "cause/memberStopped"))
 	classic, consumer := client{librdkafka, "classic"}, client{librdkafka, "consumer"}
 	return slices.Concat(

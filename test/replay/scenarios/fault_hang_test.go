@@ -220,7 +220,7 @@ func hangFaults() []scenario {
 			source: "quixio/quix-streams#1124",
 			truth: score.Truth{
 				Fault: "the member times out, rejoins, and leaves one partition paused", Ongoing: true, Pages: true,
-				Causes: because("notResumed"), Symptoms: withTurnover("stuck", sessionTimeout),
+				Symptoms: withTurnover("stuck", sessionTimeout),
 			},
 			play: asReport(librdkafka, func(r report) {
 				m := r.startQuix(3)

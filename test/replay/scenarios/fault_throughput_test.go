@@ -147,7 +147,7 @@ func throughputFaults() []scenario {
 			truth: score.Truth{
 				Fault:   "the member reads one batch per flush interval, which is half of the traffic",
 				Ongoing: true, Interval: 10 * time.Second, LeavesNoTrace: true,
-				Causes: because("undersized"), Symptoms: []string{"fallingBehind", "behind", joined},
+				Symptoms: []string{"fallingBehind", "behind", joined},
 			},
 			play: asReport(sarama, func(r report) {
 				r.at(5.6)
@@ -167,7 +167,7 @@ func throughputFaults() []scenario {
 			source: "MassTransit/MassTransit#4159",
 			truth: score.Truth{
 				Fault: "the handler is slower than the producer, also with a second instance", Ongoing: true,
-				Causes: because("undersized"), Symptoms: []string{"fallingBehind", "behind", joined},
+				Symptoms: []string{"fallingBehind", "behind", joined},
 			},
 			play: asReport(librdkafka, func(r report) {
 				r.at(5.2)

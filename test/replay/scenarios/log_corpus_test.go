@@ -3,7 +3,6 @@
 package scenarios
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"flag"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/kraftside/kraftside/internal/logs/logline"
 	"github.com/kraftside/kraftside/test/harness/simcluster"
 	"github.com/kraftside/kraftside/test/replay/score"
 )
@@ -49,11 +47,11 @@ func loggedRuns(t *testing.T) (all []loggedRun) {
 			one.truth = truths()[one.name]
 			for name, text := range r.ClientLogs {
 				if rest, isOwn := strings.CutPrefix(name, one.name+"."); isOwn && ownLog.MatchString(rest) {
-					one.files[name] = writtenUntil(text, run.Asked)
+					one.files[name] = score.WrittenUntil(text, run.Asked)
 				}
 			}
 			for i := 0; r.HasReadings() && one.truth.Subject.Kind != "" && i < len(r.ServerLogs); i++ {
-				one.files[fmt.Sprintf("kafka-%d.log", r.Brokers()[i])] = writtenUntil(r.ServerLogs[i], run.Asked)
+				one.files[fmt.Sprintf("kafka-%d.log", r.Brokers()[i])] = score.WrittenUntil(r.ServerLogs[i], run.Asked)
 			}
 			if len(one.files) > 0 {
 				all = append(all, one)
@@ -65,18 +63,6 @@ func loggedRuns(t *testing.T) (all []loggedRun) {
 
 // ownLog matches what follows the scenario's name in the name of a log.
 var ownLog = regexp.MustCompile(`^(\d+\.|producer\.)?log$`)
-
-func writtenUntil(text []byte, until time.Time) []byte {
-	var parser logline.Parser
-	length := 0
-	for line := range bytes.Lines(text) {
-		if at := parser.Parse(line).When(); at.Form >= logline.Local && at.At > until.UnixMilli() {
-			break
-		}
-		length += len(line)
-	}
-	return text[:length]
-}
 
 var corpusDir = flag.String("log-corpus", "", "`directory` to which TestWriteLogCorpus writes each scenario's logs")
 

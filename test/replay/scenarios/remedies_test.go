@@ -51,16 +51,16 @@ const (
 
 // untried lists the terms without a trial, by reason.
 var untried = map[string]string{
-	noChange: `behind cause/commitsFail cause/offsetGap cause/partitionPaused cause/stopped
+	noChange: `behind cause/commitsFail cause/partitionPaused cause/stopped
 		commitsStopped commitsWithoutMembers crashLoop offsetsOscillate rebalanceStorm stuck topologyInvalid
-		brokerInterruption cause/application cause/crashed cause/coordinatorMoved cause/deployment cause/partitionMoved
-		cause/fetchErrors cause/membersRejoin cause/notResumed cause/slowFetching
+		brokerInterruption cause/application cause/crashed cause/deployment
+		cause/fetchErrors cause/membersRejoin cause/slowFetching
 		cause/brokerRestart cause/commitsOneShort cause/connectTaskFailed cause/connectorPaused cause/deliveryFailures cause/groupFull
-		cause/joinRefused cause/lateCommit cause/membersLost cause/membersRestart cause/offsetReset cause/openTransaction cause/partitionUnavailable
+		cause/joinRefused cause/membersLost cause/membersRestart cause/offsetReset cause/openTransaction cause/partitionUnavailable
 		cause/processingSlowed cause/rareCommits cause/retryDelay cause/secondCommitter cause/securityFailure cause/seek
-		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork cause/undersized`,
+		cause/subscriptionsChange cause/topicStopped cause/uncommittedWork`,
 	otherVersion: `cause/unsupportedVersion`,
-	outsideKafka: `fetchesFail messagesLost cause/badRecord cause/noMatchingTopic
+	outsideKafka: `messagesLost cause/badRecord cause/noMatchingTopic
 		cause/brokerCutOff cause/brokerExited cause/brokerFrozen cause/certificateExpired cause/connectionLimit cause/listenerFailed
 		cause/brokerFailed cause/brokerShutdown cause/brokerStarting
 		cause/logRecovery cause/outOfMemory cause/startupFailed cause/fatalError

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -32,15 +33,17 @@ func TestRecordings(t *testing.T) {
 		plain, logged = batchNames(*replayBatches, false), batchNames(*replayBatches, true)
 		require.NotEmpty(t, slices.Concat(plain, logged), "no batch matches %s", *replayBatches)
 	}
+	answers := make(map[string]score.DefaultAnswer)
 	replay := func(names, scored []string) score.Board {
 		board := make(score.Board)
 		for _, name := range names { // one at a time, because the samples of all would not fit into memory
-			selection := score.Selection{Scored: scored}
+			selection := score.Selection{Scored: scored, WithAnswers: strings.HasPrefix(name, "blind-")}
 			if *properties {
 				selection.Compared = sampling.Pick(score.PropertyModes(), nil)
 			}
 			result := score.Replay(t, recordingOf(name), truths(), selection)
 			board.Add(t, result.Board)
+			maps.Copy(answers, result.Answers)
 			if selection.Compared != nil {
 				t.Run("properties/"+name, func(t *testing.T) { checkProperties(t, name, result.Violations) })
 			}
@@ -54,6 +57,9 @@ func TestRecordings(t *testing.T) {
 	if len(logged) > 0 {
 		board := replay(logged, []string{score.ClientLogMode})
 		t.Run("clientLogs", func(t *testing.T) { checkClientLogs(t, board, logged) })
+	}
+	if len(answers) > 0 {
+		t.Run("defaultAnswers", func(t *testing.T) { checkDefaultAnswers(t, answers) })
 	}
 }
 

@@ -74,7 +74,7 @@ func twins() []scenario {
 				Symptoms: []string{"offsetsRewound", "commitsWithoutMembers", "behind", empty},
 			}, rewindJob),
 		pair("unreadable", franzGo,
-			halts("the leader fails every read_committed fetch of one partition", because("fetchErrors"), "stuck", "fetchesFail"),
+			halts("the leader fails every read_committed fetch of one partition", because("fetchErrors"), "stuck"),
 			halts("the application pauses one partition just before an aborted transaction", because("partitionPaused"), stuck...),
 			stallAtTransaction),
 	)

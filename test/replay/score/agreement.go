@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/describe"
+	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -53,8 +54,8 @@ func (a *agreement) check(t *testing.T, client *http.Client) {
 	}
 	cluster := subjectDiagnosis(t, client, WholeCluster)
 	for _, f := range cluster.Diagnosis.Findings {
-		if began.Before(a.healthyUntil) && len(f.LogLines) > 0 && f.LogLines[0].Leads {
-			t.Errorf("at %s, %s quotes a line of a healthy cluster: %v", began.UTC().Format(time.TimeOnly), f.Kind, f.LogLines[0].UntrustedText)
+		if row := evidence.Leader(f.EvidenceRows); began.Before(a.healthyUntil) && row != nil && row.Kind == evidence.Log {
+			t.Errorf("at %s, %s quotes a line of a healthy cluster: %v", began.UTC().Format(time.TimeOnly), f.Kind, row.UntrustedText)
 		}
 	}
 	for _, one := range a.accusations(t, client, cluster) {

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,7 +24,7 @@ import (
 	"github.com/kraftside/kraftside/web/api"
 )
 
-// ToolResult is what an AI assistant gets from one call of the explain tool.
+// ToolResult is what an AI assistant gets from one call of the evidence tool.
 type ToolResult struct {
 	Text string
 	// HasLog is set if the application's files were offered to the tool.
@@ -44,24 +43,22 @@ func (r *ToolResult) Neutral() string {
 	return strings.NewReplacer(pairs...).Replace(r.Text)
 }
 
-// ToolResults replays a recording, and calls the explain tool of the real MCP server when the user of each of the scenarios asks.
-// mode is one of Modes, or "" for FullMode. The result is keyed by scenario.
+// ToolResults replays a recording, and calls the evidence tool of the real MCP server when the user of each of the scenarios asks. If the
+// recording has broker faults, the call is about the whole cluster, with all applications' logs. Otherwise it is about the scenario's group,
+// with its own files. mode is one of Modes, or "" for the one that reads the most. The result is keyed by scenario.
 func ToolResults(t *testing.T, path, mode string, scenarios []string) map[string]*ToolResult {
 	recording, err := simcluster.Open(path)
 	require.NoError(t, err)
 	var manifest, asked Manifest
 	require.NoError(t, json.Unmarshal(recording.Manifest, &manifest))
-	r := newReplay(t, modeNamed(t, cmp.Or(mode, FullMode)), recording, &manifest)
-	results, dirs := make(map[string]*ToolResult), make(map[string]string)
-	byGroup := make(map[string]*ToolResult)
+	r := newReplay(t, modeNamed(t, cmp.Or(mode, fullestMode(recording))), recording, &manifest)
+	results, runs := make(map[string]*ToolResult), make(map[string]Run)
 	var last time.Time
 	for _, run := range manifest.Runs {
 		if !slices.Contains(scenarios, run.name()) {
 			continue
 		}
-		result := new(ToolResult)
-		results[run.name()], byGroup[run.Group] = result, result
-		dirs[run.Group] = writeOwnFiles(t, recording.ClientLogs, run.name())
+		results[run.name()], runs[run.Group] = new(ToolResult), run
 		asked.Runs = append(asked.Runs, Run{Group: run.Group, Asked: run.Asked, Ended: run.Asked.Add(answerDelay)})
 		if run.Asked.After(last) {
 			last = run.Asked
@@ -71,40 +68,29 @@ func ToolResults(t *testing.T, path, mode string, scenarios []string) map[string
 	asked.SidecarRestarts = slices.DeleteFunc(manifest.SidecarRestarts, func(s SidecarRestart) bool { return s.At.After(last) })
 	asked.SidecarOutages = manifest.SidecarOutages
 	r.onQuestion = func(t *testing.T, client *http.Client, group string) {
-		result := byGroup[group]
-		result.Text, result.HasLog = callExplainTool(t, client, group, dirs[group])
+		run, arguments := runs[group], map[string]string{"group": group}
+		selects := filesOf(run.name(), consumerFile)
+		if recording.HasReadings() {
+			selects, arguments = func(string) bool { return true }, map[string]string{}
+		}
+		dir, flags := writeFiles(t, recording, run.Asked, selects)
+		result := results[run.name()]
+		result.Text, result.HasLog = callEvidenceTool(t, client, arguments, dir, flags), flags != nil
 		result.Aliases = aliases(t, client, group, manifest.Runs)
 	}
 	r.observe(t, &asked)
 	return results
 }
 
-// writeOwnFiles returns a directory with a scenario's log and thread dump, if it has any. Their names do not reveal the scenario.
-func writeOwnFiles(t *testing.T, recorded map[string][]byte, scenario string) string {
-	dir := t.TempDir()
-	if log, exists := recorded[scenario+".log"]; exists {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, "application.log"), withoutStamps(log), 0o644))
-	}
-	if dump, exists := recorded[scenario+".dump"]; exists {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, "application.dump"), dump, 0o644))
-	}
-	return dir
-}
-
-// callExplainTool starts kraftside mcp with the files in dir, and returns the text of one call.
-func callExplainTool(t *testing.T, client *http.Client, group, dir string) (text string, hasLog bool) {
+// callEvidenceTool starts kraftside mcp in a directory, and returns the text of one call.
+func callEvidenceTool(t *testing.T, client *http.Client, arguments map[string]string, dir string, flags []string) string {
 	server := serveOnLoopback(t, client)
 	defer server.Close()
-	args := []string{"mcp", "--utc", "--server", server.URL}
-	files, err := os.ReadDir(dir)
-	assert.NoError(t, err)
-	for _, file := range files {
-		args = append(args, "--client-log", file.Name(), "--client-log-quotes")
-	}
+	args := append([]string{"mcp", "--utc", "--server", server.URL, "--client-log-quotes"}, flags...)
 	request, err := json.Marshal(map[string]any{
 		"jsonrpc": "2.0", "id": 1, "method": "tools/call",
 		"params": map[string]any{
-			"name": "explain", "arguments": map[string]string{"group": group},
+			"name": "evidence", "arguments": arguments,
 			"_meta": map[string]any{
 				"io.modelcontextprotocol/protocolVersion": "2026-07-28", "io.modelcontextprotocol/clientCapabilities": struct{}{},
 			},
@@ -117,7 +103,7 @@ func callExplainTool(t *testing.T, client *http.Client, group, dir string) (text
 	assert.NoError(t, err)
 	responses, err := mcp.StdoutPipe()
 	if !assert.NoError(t, err) || !assert.NoError(t, mcp.Start()) {
-		return "", false
+		return ""
 	}
 	_, err = fmt.Fprintf(requests, "%s\n", request)
 	assert.NoError(t, err)
@@ -127,7 +113,7 @@ func callExplainTool(t *testing.T, client *http.Client, group, dir string) (text
 	assert.NoError(t, json.NewDecoder(responses).Decode(&response))
 	assert.NoError(t, requests.Close())
 	assert.NoError(t, mcp.Wait())
-	return response.Result.Content[0].Text, len(files) > 0
+	return response.Result.Content[0].Text
 }
 
 var numberedName = regexp.MustCompile(`^(.+)-(\d+)$`)

@@ -128,6 +128,9 @@ func (p *peers) start(t *testing.T, shared *config.Config) (stop func()) {
 				stopSidecar := runSidecar(t, &c)
 				p.await(ctx, id, false)
 				stopSidecar()
+				if slices.ContainsFunc(p.outages, func(o SidecarOutage) bool { return o.Broker == id && o.LosesPod && o.contains(time.Now()) }) {
+					c.Store.Dir, c.BrokerLog.Files = filepath.Join(t.TempDir(), "store"), nil
+				}
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package score
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,6 +23,15 @@ type Selection struct {
 	Scored []string
 	// Compared holds some of PropertyModes.
 	Compared []string
+	// WithAnswers requests the default answers about the faults. They come from the scored mode that reads the most.
+	WithAnswers bool
+}
+
+// DefaultAnswer is what explain prints about a fault's subject, with the application's files.
+type DefaultAnswer struct {
+	Text string
+	// NamesCause is set if the grade on the board is right.
+	NamesCause bool
 }
 
 // Result is the outcome of the replays of one recording.
@@ -30,6 +40,8 @@ type Result struct {
 	Board Board
 	// Violations holds the violations of the properties in the compared modes.
 	Violations []Violation
+	// Answers is keyed by scenario.
+	Answers map[string]DefaultAnswer
 }
 
 // Replay replays a recording in the selected modes. Each replay is a parallel subtest, which logs the details of its errors.
@@ -37,6 +49,9 @@ func Replay(t *testing.T, path string, truths map[string]Truth, selection Select
 	recording, err := simcluster.Open(path)
 	require.NoError(t, err)
 	b := batch{name: strings.TrimSuffix(filepath.Base(path), ".zip"), recording: recording, truths: truths}
+	if selection.WithAnswers {
+		b.answers = make(map[string]DefaultAnswer)
+	}
 	require.NoError(t, json.Unmarshal(recording.Manifest, &b.manifest))
 	scored, compared := make(Board), make(Board)
 	var mu sync.Mutex
@@ -57,7 +72,7 @@ func Replay(t *testing.T, path string, truths map[string]Truth, selection Select
 	for _, v := range violations {
 		t.Logf("violation: %s: %s (%s)", b.name, v.Key(), v.Details)
 	}
-	return Result{Board: scored, Violations: violations}
+	return Result{Board: scored, Violations: violations, Answers: b.answers}
 }
 
 // batch is a recording with the truths of its scenarios.
@@ -66,6 +81,8 @@ type batch struct {
 	recording *simcluster.Recording
 	manifest  Manifest
 	truths    map[string]Truth
+	// answers is nil unless they are requested. Only one pass writes them.
+	answers map[string]DefaultAnswer
 }
 
 // firstProblem returns when the first fault begins that may deserve a notification, or else the end of the recording.
@@ -152,6 +169,16 @@ func (b *batch) grade(t *testing.T, p pass) (scored, compared Board) {
 	if isCompared || faults != nil {
 		r.subjects, r.subjectOf = make(map[Subject][]sample), subjectsByGroup(manifest.Runs, b.truths)
 	}
+	givesAnswers := b.answers != nil && p.isScored && (p.readsClientLogs || p.name == fullestMode(b.recording))
+	texts := new(sync.Map) // by group
+	if givesAnswers {
+		r.onQuestion = func(t *testing.T, client *http.Client, group string) {
+			run := &manifest.Runs[slices.IndexFunc(manifest.Runs, func(r Run) bool { return r.Group == group })]
+			if truth := b.truths[run.name()]; truth.Fault != "" {
+				texts.Store(group, defaultAnswer(t, client, b.recording, run, truth.Subject))
+			}
+		}
+	}
 	observed := r.observe(t, &manifest)
 	moveEffects(observed, faults)
 
@@ -177,6 +204,10 @@ func (b *batch) grade(t *testing.T, p pass) (scored, compared Board) {
 				g.samples = nil // the samples of all recordings would not fit into memory
 				scored.set(run.name(), mode, g)
 			}
+		}
+		if text, isAnswered := texts.Load(run.Group); isAnswered {
+			b.answers[run.name()] = DefaultAnswer{Text: text.(string), NamesCause: scored[run.name()][p.name].verdict == right}
+			checkScreen(t, run.name(), oneAnswer.FindString(text.(string)))
 		}
 	}
 	return scored, compared

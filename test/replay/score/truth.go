@@ -203,10 +203,12 @@ type Manifest struct {
 	SidecarOutages []SidecarOutage `json:"sidecarOutages,omitempty"`
 }
 
-// SidecarOutage is a period in which one broker's sidecar is down. It then starts again with its store.
+// SidecarOutage is a period in which one broker's sidecar is down.
 type SidecarOutage struct {
 	Broker int32 `json:"broker"`
 	Period
+	// LosesPod is set if it starts again without its store and its broker's log.
+	LosesPod bool `json:"losesPod,omitempty"`
 }
 
 // SidecarRestart is a restart of kraftside.

@@ -18,7 +18,7 @@ type EvidenceReport struct {
 	Problems []EvidenceProblem `json:"problems"`
 	// MoreProblems counts the problems that the list omits.
 	MoreProblems int `json:"moreProblems,omitempty"`
-	// Rows holds what else differs from normal, the strongest evidence first.
+	// Rows holds what else differs from normal, in chronological order.
 	Rows []EvidenceRow `json:"rows"`
 	// MoreRows counts the rows that were omitted for lack of room, here or in a problem.
 	MoreRows int `json:"moreRows,omitempty"`

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/facts/readings"
@@ -34,6 +35,9 @@ func (f *Facts) coverage(e *api.EvidenceReport) (normal, notSeen []string) {
 	switch {
 	case f.IsPast:
 		c.notSeen = append(c.notSeen, "older "+BrokerLogs+", except for the lines that an incident has kept")
+		if f.WatchedSince != nil && int64(*f.WatchedSince) > f.Since {
+			c.notSeen = append(c.notSeen, "most incidents before "+f.Clock.Second(int64(*f.WatchedSince)))
+		}
 	case len(e.NotCurrent) > 0:
 		c.notSeen = append(c.notSeen, "the current metadata or groups")
 		c.checkLogs(e)
@@ -79,7 +83,8 @@ func (c *coverage) checkState() {
 		c.normal = append(c.normal, "the controller quorum")
 	}
 	if l := c.Status.Lag; l != nil && l.States[lag.KeepsUp.String()] > 0 {
-		c.normal = append(c.normal, "the lag of "+humanize.Count(l.States[lag.KeepsUp.String()], "group"))
+		c.normal = append(c.normal, fmt.Sprintf("the lag of %d of %s", l.States[lag.KeepsUp.String()],
+			humanize.Count(merge.TotalCounts(c.Status).Groups, "group")))
 	}
 }
 
@@ -98,13 +103,13 @@ func (c *coverage) checkSignals() {
 	if !c.selects(c.Subject) {
 		expected = c.Image.Cluster().NumBrokers()
 	}
+	var unusual []signals.Unusual
+	c.Readings.WithSignals(func(b *signals.Board) { unusual = slices.Concat(b.Unusual(now), b.UnusualBetween(c.Since, c.Until)) })
 	for _, family := range signals.Families {
-		judged, isUnusual := 0, false
-		c.Readings.WithSignals(func(b *signals.Board) {
-			isUnusual = slices.ContainsFunc(b.Unusual(now), func(u signals.Unusual) bool {
-				return (c.selects(u.Subject) || c.Subject.Kind == subject.Cluster) && slices.Contains(family.Kinds, u.Kind)
-			})
-			judged = b.Judged(family.Kinds[0], c.selects, now)
+		judged := 0
+		c.Readings.WithSignals(func(b *signals.Board) { judged = b.Judged(family.Kinds[0], c.selects, now) })
+		isUnusual := slices.ContainsFunc(unusual, func(u signals.Unusual) bool {
+			return (c.selects(u.Subject) || !c.selects(c.Subject)) && slices.Contains(family.Kinds, u.Kind)
 		})
 		switch {
 		case isUnusual:

@@ -65,16 +65,12 @@ func layOut(e *api.EvidenceReport, clock humanize.Clock) *api.Document {
 		p := &e.Problems[i]
 		sections = append(sections, api.Section{State: p.Severity, Kind: p.Kind, Headline: headlineOf(p, clock), Parts: Parts(p.Rows, clock.TimeOfDay)})
 	}
-	rest := api.Section{Parts: Parts(e.Rows, clock.TimeOfDay)}
-	if len(e.Problems) > 0 {
-		rest.Title = "Other observations"
+	if len(e.Rows) > 0 || e.MoreRows > 0 {
+		sections = append(sections, api.Section{Title: "Other observations", Parts: Parts(e.Rows, clock.TimeOfDay)})
 	}
-	rest.Parts = append(rest.Parts, document.Filled(
+	sections = append(sections, api.Section{Title: "Coverage", Parts: document.Filled(
 		document.Text("More", describeOmitted(e)), list("Normal", "", e.Normal), list("Unseen", "Not seen", e.NotSeen),
-	)...)
-	if len(rest.Parts) > 0 {
-		sections = append(sections, rest)
-	}
+	)})
 	return &api.Document{Sections: sections}
 }
 

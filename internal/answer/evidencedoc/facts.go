@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/subject"
@@ -35,6 +37,8 @@ type Facts struct {
 
 	Image    *image.MetadataImage
 	Readings *readings.Registry
+	// WatchedSince is as in api.Coverage. It is set only for a past period.
+	WatchedSince *api.Time
 	// ChangesSince is the time from which the metadata changes are complete.
 	ChangesSince int64
 }
@@ -62,13 +66,44 @@ func (f *Facts) Evidence() *api.EvidenceReport {
 		e.Group = f.Subject.Name
 	}
 	e.Problems, e.MoreProblems = f.problems()
-	e.Rows = slices.Concat(f.Observations, f.groupRows(e.Problems))
+	e.Rows = slices.Concat(f.Observations, f.groupRows(e.Problems), f.stalledRows(e.Problems))
+	for i := range e.Problems {
+		f.addCoinciding(&e.Problems[i])
+	}
 	e.Normal, e.NotSeen = f.coverage(e)
 	if f.IsDefaultPeriod && f.Subject.Kind == subject.Cluster { // Finish raises it if anything stands out
 		e.MaxWords = CalmWords
 	}
 	Finish(e, f.Clock)
 	return e
+}
+
+// addCoinciding gives an informational finding, which has no inquest, the observations at its onset.
+func (f *Facts) addCoinciding(p *api.EvidenceProblem) {
+	for _, r := range f.Observations {
+		if p.Severity == string(diagnose.Info) && r.At != 0 && evidence.Coincides(int64(r.At), int64(p.Since)) {
+			p.Rows = append(p.Rows, r)
+		}
+	}
+}
+
+// stalledRows returns the groups that have stalled too briefly for a problem.
+func (f *Facts) stalledRows(problems []api.EvidenceProblem) (rows []api.EvidenceRow) {
+	if f.Status == nil || f.Status.Lag == nil {
+		return nil
+	}
+	var names []string
+	for _, g := range f.Status.Lag.Worst {
+		isListed := slices.ContainsFunc(problems, func(p api.EvidenceProblem) bool { return p.Group == g.Group })
+		if g.State == lag.Stalled.String() && !g.Dormant && !isListed {
+			names = append(names, humanize.Name(g.Group))
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	text := "Messages are waiting without a commit in " + humanize.And(humanize.Limit(names, humanize.MaxListed)) + "."
+	return []api.EvidenceRow{evidence.State(evidence.Partitions, "stalled", text, evidence.FoundScore).EvidenceRow}
 }
 
 // groupRows returns the offset events and the rebalances of the groups that are not among the problems.
@@ -95,7 +130,7 @@ func (f *Facts) groupRows(problems []api.EvidenceProblem) (rows []api.EvidenceRo
 
 func (f *Facts) laneRow(l *api.Lane) api.EvidenceRow {
 	first, last := l.Rebalances[0], l.Rebalances[len(l.Rebalances)-1]
-	clause := humanize.Name(l.Group) + " rebalanced (" + humanize.Name(first.Cause) + ")"
+	clause := humanize.Name(l.Group) + " rebalanced (cause: " + humanize.Name(first.Cause) + ")"
 	if l.Total > 1 {
 		clause += fmt.Sprint(", one of ", l.Total, " rebalances")
 	}

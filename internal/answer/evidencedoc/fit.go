@@ -44,6 +44,7 @@ func Finish(e *api.EvidenceReport, clock humanize.Clock) {
 			e.MoreRows--
 		}
 	}
+	sorting.StableFunc(e.Rows, func(a, b api.EvidenceRow) int { return cmp.Compare(a.At, b.At) })
 	e.Document = layOut(e, clock)
 }
 
@@ -51,7 +52,10 @@ func Finish(e *api.EvidenceReport, clock humanize.Clock) {
 // the worse ones get more turns.
 func takeRows(e *api.EvidenceReport) (all []candidate) {
 	take := func(problem int, list *[]api.EvidenceRow) {
-		rows := slices.Clone(*list)
+		var rows []api.EvidenceRow
+		for _, r := range *list { // a state that was added later is better informed
+			rows = append(slices.DeleteFunc(rows, func(old api.EvidenceRow) bool { return old.ID == r.ID && evidence.IsState(r) }), r)
+		}
 		evidence.Sort(rows)
 		for _, r := range rows {
 			all = append(all, candidate{EvidenceRow: r, list: list, problem: problem})
@@ -72,6 +76,9 @@ func takeRows(e *api.EvidenceReport) (all []candidate) {
 	turn := func(c candidate) int {
 		if c.list == &e.Rows {
 			return c.depth * (min(c.problem, 3) + 3)
+		}
+		if hasEnded := e.Problems[c.problem].End != 0; hasEnded && !e.Past {
+			return 2 * c.depth * (c.problem + 3)
 		}
 		return c.depth * (c.problem + 3)
 	}

@@ -66,6 +66,16 @@ func TestRoutineChangesStayShort(t *testing.T) {
 	assert.Contains(t, text, "broker 99 restarted")
 }
 
+func TestALaterCauseReplacesTheEarlierOne(t *testing.T) {
+	e := ofCluster()
+	cause := func(text string) api.EvidenceRow {
+		return evidence.State(evidence.Cause, "crashed", text, evidence.CauseScore).EvidenceRow
+	}
+	e.Problems = []api.EvidenceProblem{{Group: "g", Headline: "It lags.", Rows: []api.EvidenceRow{cause("Old."), cause("New.")}}}
+	assert.NotContains(t, printed(e), "Old.")
+	require.Len(t, e.Problems[0].Rows, 1)
+}
+
 func TestAnEventStaysWithItsBestMatch(t *testing.T) {
 	e := ofCluster()
 	e.Rows = []api.EvidenceRow{logRow("shared", 95)}

@@ -33,7 +33,9 @@ func (p *problem) explains(effect *problem) bool {
 
 // problems returns the problems of the subject, and counts those that are not known by name.
 func (f *Facts) problems() (listed []api.EvidenceProblem, more int) {
+	const maxEnded = 3
 	var all []problem
+	ended := 0
 	if !f.IsPast {
 		all, more = f.currentProblems()
 	}
@@ -43,6 +45,12 @@ func (f *Facts) problems() (listed []api.EvidenceProblem, more int) {
 		p := &all[i]
 		if !f.concerns(p, all) {
 			continue
+		}
+		if p.End != 0 && f.IsDefaultPeriod { // the user asks about the present
+			if ended++; ended > maxEnded {
+				more++
+				continue
+			}
 		}
 		for n := range all {
 			if effect := &all[n]; p.explains(effect) && effect.Subject != nil && effect.about() != f.Subject {
@@ -61,7 +69,7 @@ func (f *Facts) concerns(p *problem, all []problem) bool {
 	}
 	isOwnEffect := func(effect problem) bool { return effect.about() == f.Subject && p.explains(&effect) }
 	isRelated := func(r api.RelatedFinding) bool {
-		return r.Kind == p.Kind && p.End == 0 && subject.FromAPI(r.Subject) == p.about()
+		return r.Kind == p.Kind && p.End == 0 && subjectOf(r.Subject, r.Group) == p.about()
 	}
 	hidesBrokers := f.Subject.Kind == subject.Broker && p.about().Kind == subject.Cluster && p.explainedBy == nil
 	return p.about() == f.Subject || slices.ContainsFunc(all, isOwnEffect) || hidesBrokers || slices.ContainsFunc(f.diagnosis().Related, isRelated)
@@ -103,6 +111,9 @@ func (f *Facts) currentProblems() (all []problem, more int) {
 	}
 	if f.Status == nil {
 		add(f.Subject.Name, f.diagnosis().Findings...)
+		for _, r := range f.diagnosis().Related {
+			add(r.Group, r.Finding)
+		}
 	} else {
 		add("", f.Status.Findings...)
 	}

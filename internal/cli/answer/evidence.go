@@ -37,10 +37,16 @@ func (e *Evidence) AddRows(of subject.ID, rows []api.EvidenceRow) {
 	*list = append(*list, rows...)
 }
 
-// AddNotes says what the user's files and pods do not cover. seen lists the phrases of api.EvidenceReport.NotSeen that they make untrue.
-func (e *Evidence) AddNotes(notes []string, seen ...string) {
-	e.NotSeen = slices.DeleteFunc(e.NotSeen, func(phrase string) bool { return slices.Contains(seen, phrase) })
-	e.Normal = slices.DeleteFunc(e.Normal, func(phrase string) bool { return slices.Contains(seen, phrase) })
+// HasRead says that the user has supplied some of the logs that a phrase of api.EvidenceReport.NotSeen names.
+func (e *Evidence) HasRead(logs string) {
+	if i := slices.Index(e.NotSeen, logs); i >= 0 {
+		e.NotSeen[i] = "other " + logs
+	}
+	e.Normal = slices.DeleteFunc(e.Normal, func(phrase string) bool { return phrase == logs })
+}
+
+// AddNotes says what the user's files and pods do not cover.
+func (e *Evidence) AddNotes(notes []string) {
 	for _, note := range notes {
 		e.Rows = append(e.Rows, evidence.State(evidence.Facts, note, note, evidence.FoundScore).EvidenceRow)
 	}

@@ -55,6 +55,20 @@ func (e *Evidence) AddLogs(digests []*logdigest.Digest, withText bool) {
 	}
 }
 
+// NoteFiles calls HasRead if any of some files covers a part of the period, and otherwise says that none does.
+func (e *Evidence) NoteFiles(digests []*logdigest.Digest, logs string) {
+	covers := func(d *logdigest.Digest) bool {
+		isUndated := len(d.Rows) > 0 && d.Rows[0].IsUndated
+		return isUndated || d.Covered.Last >= int64(e.Since) && d.Covered.First <= int64(e.Until)
+	}
+	if slices.ContainsFunc(digests, covers) {
+		e.HasRead(logs)
+		e.MaxWords = evidencedoc.MaxWords // the user wants to see what is in them
+	} else {
+		e.AddNotes([]string{"The " + logs + " that you passed have no entry in this period."})
+	}
+}
+
 // logsOf returns the logs that may be about a problem. A log that is named after a group or a topic belongs to that one alone.
 func (e *Evidence) logsOf(p *api.EvidenceProblem, all []*logdigest.Digest) []*logdigest.Digest {
 	isNamedAfter := func(p *api.EvidenceProblem, d *logdigest.Digest) bool {

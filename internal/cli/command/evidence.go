@@ -32,8 +32,8 @@ its onset and its scope. It ends with what is normal, and what could not be seen
 
 With --at, --until or --incident, it shows what the incidents of that time have kept.
 
---client-log, --broker-log and --pods add logs and pods, which are read on this machine. Name an application's file after its group
-or its topic, so that its lines are listed with that problem.
+--client-log, --broker-log and --pods add logs and pods, which are read on this machine. For the whole cluster, name an application's
+file after its group or its topic, so that its lines are listed with that problem.
 
 ` + sourceHelp,
 		Example: `  kraftside evidence
@@ -48,6 +48,7 @@ or its topic, so that its lines are listed with that problem.
 	flags.addUntil(c)
 	flags.addAt(c, "show the 15 minutes on each side of `TIME`")
 	c.Flags().StringVar(&flags.incident, "incident", "", "show the subject's incident with this `ID`, as in a notification")
+	c.MarkFlagsMutuallyExclusive("incident", "at")
 	c.MarkFlagsMutuallyExclusive("incident", "since")
 	c.MarkFlagsMutuallyExclusive("incident", "until")
 	flags.brokerLog.addFlags(c)
@@ -71,6 +72,8 @@ func (f *evidenceFlags) run(c *cobra.Command, out *display.Output, s *source, ar
 		id, s.onlyGroup = subject.OfGroup(args[0]), args[0]
 	}
 	switch {
+	case f.incident != "" && len(args) == 0 && !f.subject.isGiven(c):
+		return cli.Errorf(cli.BadUsage, "evidence: --incident requires the incident's GROUP, or --broker, --topic or --cluster")
 	case slices.Contains(f.clientLog.paths, "-") && slices.Contains(f.brokerLog.paths, "-"):
 		return cli.Errorf(cli.BadUsage, "evidence: only one of --client-log and --broker-log can read standard input")
 	case c.Flags().Changed("workload") && !id.IsGroup() && id.Kind != subject.Topic:

@@ -27,14 +27,8 @@ const maxWorkloads = 3
 
 func (f *evidenceFlags) addLocalEvidence(c *cobra.Command, out *display.Output, a *openSource, e *answer.Evidence) error {
 	ctx, about := c.Context(), evidencedoc.About(&e.EvidenceReport)
-	if len(f.brokerLog.paths) > 0 {
-		if err := addFiles(c, out, a, e, "--broker-log", f.brokerLog.paths, f.brokerLog.zone, true); err != nil {
-			return err
-		}
-		e.AddNotes(nil, evidencedoc.BrokerLogs)
-	}
-	if len(f.clientLog.paths) > 0 {
-		e.AddNotes(nil, evidencedoc.ApplicationLogs)
+	if err := addFiles(c, out, a, e, "--broker-log", f.brokerLog.paths, f.brokerLog.zone, true); err != nil {
+		return err
 	}
 	if about.IsGroup() { // its reader knows the clients' messages, and thread dumps
 		return f.addGroup(ctx, out, a, e, about)
@@ -73,6 +67,7 @@ func addFiles(
 	a.unreadLogs = append(a.unreadLogs, result.Unread()...)
 	e.AddLogs(result.Digests(), withText)
 	e.AddNotes(result.Notes(flag + "-zone"))
+	e.NoteFiles(result.Digests(), map[string]string{"--broker-log": evidencedoc.BrokerLogs, "--client-log": evidencedoc.ApplicationLogs}[flag])
 	return nil
 }
 
@@ -94,7 +89,8 @@ func (f *evidenceFlags) addGroup(ctx context.Context, out *display.Output, a *op
 	}
 	e.AddRows(id, explanation.ApplicationRows(a.clock(out)))
 	if log := explanation.ClientLog; log != nil {
-		e.AddNotes(log.Notes, evidencedoc.ApplicationLogs)
+		e.AddNotes(log.Notes)
+		e.HasRead(evidencedoc.ApplicationLogs)
 	}
 	return nil
 }

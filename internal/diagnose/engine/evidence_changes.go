@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/aclset"
 	"github.com/kraftside/kraftside/internal/facts/evidence"
 	"github.com/kraftside/kraftside/internal/facts/measure"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/kafka"
@@ -34,6 +35,8 @@ type scoredChange struct {
 	index int
 	at    int64
 	score int
+	// isOutdated is set for a setting that has changed again.
+	isOutdated bool
 }
 
 type changeTally struct {
@@ -54,6 +57,7 @@ func (t *changeTally) add(c scoredChange) {
 func (s *Shared) changeRows(q *Inquest) (rows []evidence.Row) {
 	tallies := make(map[changeFamily]*changeTally)
 	var families []changeFamily
+	changedLater := make(map[[3]string]bool)
 	for _, e := range s.History() {
 		if e.Time < q.Period.From {
 			break
@@ -69,15 +73,17 @@ func (s *Shared) changeRows(q *Inquest) (rows []evidence.Row) {
 			if family.match == evidence.Unrelated || isLongAgo || e.IsConsequence(c) {
 				continue
 			}
+			scored := scoredChange{entry: e, index: i, at: e.Time, score: q.Score(weight, family.match, e.Time)}
 			if c.Kind == delta.ConfigChanged || c.Kind == delta.QuotaChanged {
-				family.of = c.Name
+				setting := [3]string{c.Topic, c.Resource, c.Name}
+				family.of, scored.isOutdated, changedLater[setting] = c.Name, changedLater[setting], true
 			} else if c.OfBroker() && slices.Contains(q.Brokers, c.Broker) {
 				family.of = fmt.Sprint(c.Broker)
 			}
 			if tallies[family] == nil {
 				tallies[family], families = new(changeTally), append(families, family)
 			}
-			tallies[family].add(scoredChange{e, i, e.Time, q.Score(weight, family.match, e.Time)})
+			tallies[family].add(scored)
 		}
 	}
 	for _, family := range families {
@@ -113,11 +119,18 @@ func (q *Inquest) changeRow(c scoredChange, match evidence.Match, others int) ev
 	row := evidence.Event(evidence.Change, c.at, summary, summary, c.score)
 	_, _, isPolled := c.entry.Polled()
 	isDated := !isPolled && !c.entry.Snapshot
+	var notes []string
 	if !isDated {
-		row.Text += " (the time is approximate)"
+		notes = append(notes, "the time is approximate")
 	}
 	if others > 0 {
-		row.Text += fmt.Sprintf(" (one of %d such changes)", others+1)
+		notes = append(notes, fmt.Sprintf("one of %d such changes", others+1))
+	}
+	if c.isOutdated {
+		notes = append(notes, "changed again later")
+	}
+	if notes != nil {
+		row.Text += " (" + strings.Join(notes, "; ") + ")"
 	}
 	change := &c.entry.Changes[c.index]
 	isJudged := change.Acl != nil && q.Differential != nil // the inquiry has evaluated the ACLs, and reports any loss of access itself
@@ -183,7 +196,7 @@ func (q *Inquest) matchOfACL(a aclset.ACL) evidence.Match {
 	if isOfGroup || isOfServers || slices.ContainsFunc(q.Topics, a.AppliesToTopic) {
 		return evidence.Named
 	}
-	return relatedIf(q.isAboutServers())
+	return relatedIf(q.Subject.Kind == subject.Cluster)
 }
 
 func (q *Inquest) matchOfConfig(resource string) evidence.Match {

@@ -27,7 +27,7 @@ func (s *Shared) logRows(q *Inquest) (rows []evidence.Row) {
 		if id == kafka.NoNode { // a standalone instance follows the logs of all brokers as one
 			name = "a broker"
 		}
-		if shared := readings.Best(observers, func(n *readings.Node) *logdigest.Digest { return n.Digest }); shared != nil {
+		if shared := readings.Best(observers, func(n *readings.Node) *logdigest.Digest { return n.Digest }); shared != nil && len(shared.Rows) > 0 {
 			digests = append(digests, &logdigest.Digest{Name: name, Node: id, Covered: shared.Covered, Rows: shared.Rows})
 		}
 		rows = append(rows, q.lastingLogRows(id, name, readings.LogOf(observers))...)

@@ -119,12 +119,21 @@ func (d *diagnosis) rebalanceRows(q *engine.Inquest) (rows []evidence.Row) {
 func (d *diagnosis) offsetRows(q *engine.Inquest) (rows []evidence.Row) {
 	for i := range d.events {
 		e := &d.events[i]
-		if !q.Period.Has(e.First) {
+		if !q.Period.Has(e.First) || slices.ContainsFunc(rows, func(r evidence.Row) bool { return int64(r.At) == e.First }) {
 			continue
 		}
 		clause := fmt.Sprintf("the committed offset of %s went from %d to %d", humanize.Partition(e.Topic, e.Partition), e.From, e.To)
 		if e.To < 0 {
 			clause = fmt.Sprintf("the committed offset of %s, which was %d, was removed", humanize.Partition(e.Topic, e.Partition), e.From)
+		}
+		others := -1
+		for n := range d.events {
+			if d.events[n].First == e.First {
+				others++
+			}
+		}
+		if others > 0 {
+			clause += ", together with " + humanize.Count(others, "other offset")
 		}
 		rows = append(rows, evidence.Event(evidence.Offsets, e.First, d.ID, clause, q.Score(evidence.Unusual, evidence.Named, e.First)))
 	}
@@ -175,7 +184,7 @@ func (d *diagnosis) describePartitions(f *engine.Finding) string {
 	others := slices.DeleteFunc(all, func(p *lag.PartitionLag) bool { return slices.Contains(affected[:len(sentences)], p) })
 	if len(others) > 0 {
 		keepUp := len(slices.DeleteFunc(slices.Clone(others), func(p *lag.PartitionLag) bool { return p.State != lag.KeepsUp }))
-		sentences = append(sentences, fmt.Sprintf("Of %s, %d kept up.", humanize.Count(len(others), "other partition"), keepUp))
+		sentences = append(sentences, fmt.Sprintf("%d of %s kept up.", keepUp, humanize.Count(len(others), "other partition")))
 	}
 	return strings.Join(sentences, " ")
 }

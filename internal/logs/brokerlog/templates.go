@@ -42,14 +42,17 @@ func (t *Templates) Begin(at int64) {
 
 func (t *Templates) since() int64 { return cmp.Or(t.rememberedSince, t.followedSince) }
 
-// Unusual returns the templates that differ from normal, or nil if there are none. It returns the same pointer while they are unchanged.
+// nothingUnusual omits the covered period, so that it does not change with every line.
+var nothingUnusual = new(logdigest.Digest)
+
+// Unusual returns the templates that differ from normal, or nil before the first entry. It returns the same pointer while they are unchanged.
 func (t *Templates) Unusual(now int64) *logdigest.Digest {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.digested != t.entries {
 		t.digested, t.digest = t.entries, t.table.Unusual(logdigest.Span{First: t.since(), Last: t.last}, now)
 		if len(t.digest.Rows) == 0 {
-			t.digest = nil
+			t.digest = nothingUnusual
 		}
 	}
 	return t.digest

@@ -99,10 +99,13 @@ func (s *Server) gatherEvidence(r *http.Request, f *evidencedoc.Facts) error {
 		}
 		f.Timeline, timelineErr = s.findTimeline(r, periodQuery(api.Time(f.Since), api.Time(f.Until), group))
 	})
+	if f.IsPast {
+		running.start(func() { f.WatchedSince = s.findCoverage(r, url.Values{}).WatchedSince })
+	}
 	running.wait()
 	failed, isFailure := errors.AsType[*failure](currentErr)
 	isOwn := func(i api.Incident) bool { return subject.OfIncident(&i) == f.Subject }
-	if isFailure && (failed.code != codeNotFound || f.IsPast || slices.ContainsFunc(f.Incidents, isOwn)) {
+	if isFailure && (failed.code != codeNotFound || slices.ContainsFunc(f.Incidents, isOwn)) {
 		currentErr, f.Unavailable = nil, failed.message // what was recorded is still of use
 	}
 	if err := cmp.Or(currentErr, timelineErr); err != nil {
@@ -128,7 +131,12 @@ func (s *Server) addCurrentState(r *http.Request, f *evidencedoc.Facts) (err err
 		if err != nil {
 			return err
 		}
-		f.Diagnosis = convert.Diagnosis(report)
+		d := &api.SubjectDiagnosis{Subject: *subject.ToAPI(f.Subject), Diagnosis: *convert.Diagnosis(report)}
+		if f.Diagnosis = &d.Diagnosis; !f.IsPast {
+			if err := s.addGroupProblems(r, f.Subject, d); err != nil {
+				return err
+			}
+		}
 	}
 	if f.IsPast {
 		return nil
@@ -138,8 +146,8 @@ func (s *Server) addCurrentState(r *http.Request, f *evidencedoc.Facts) (err err
 	}
 	if f.Subject.Kind == subject.Cluster {
 		f.Status, f.Diagnosis = s.findStatus(r), convert.Diagnosis(checker.CheckCluster())
-		s.addDetailedGroups(r, f)
 	}
+	s.addDetailedGroups(r, f)
 	return nil
 }
 
@@ -148,17 +156,22 @@ func (s *Server) addDetailedGroups(r *http.Request, f *evidencedoc.Facts) {
 	var running tasks
 	defer running.wait()
 	left := maxDetailedGroups
-	for i := 0; f.Status.Attention != nil && i < len(f.Status.Attention.Groups) && left > 0; i++ {
-		listed := &f.Status.Attention.Groups[i]
-		if listed.ExplainedBy != nil {
-			continue
+	replace := func(group string, listed *api.Finding) {
+		if group == "" || listed.ExplainedBy != nil || left == 0 {
+			return
 		}
 		left--
 		running.start(func() {
-			if g, err := s.decodedGroup(r, listed.Group); err == nil && g.Diagnosis.Problem() != nil { // otherwise the headline has to do
-				listed.Finding = *g.Diagnosis.Problem()
+			if g, err := s.decodedGroup(r, group); err == nil && g.Diagnosis.Problem() != nil && g.Diagnosis.Problem().Kind == listed.Kind {
+				*listed = *g.Diagnosis.Problem() // otherwise the headline has to do
 			}
 		})
+	}
+	for i := 0; f.Status != nil && f.Status.Attention != nil && i < len(f.Status.Attention.Groups); i++ {
+		replace(f.Status.Attention.Groups[i].Group, &f.Status.Attention.Groups[i].Finding)
+	}
+	for i := 0; f.Diagnosis != nil && i < len(f.Diagnosis.Related); i++ {
+		replace(f.Diagnosis.Related[i].Group, &f.Diagnosis.Related[i].Finding)
 	}
 }
 

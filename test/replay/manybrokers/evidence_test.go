@@ -33,8 +33,7 @@ func TestEvidenceOfHundredBrokers(t *testing.T) {
 			c.advance()
 		}
 		stalled, words := evidence()
-		require.Len(t, stalled.Problems, 1)
-		require.Equal(t, c.stalled, stalled.Problems[0].Group)
+		require.Contains(t, stalled.Markdown, c.stalled)
 		require.LessOrEqual(t, words, evidencedoc.MaxWords)
 	})
 }

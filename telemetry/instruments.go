@@ -37,6 +37,7 @@ var observed = []instrument{
 	{"kraftside.partitions.unhealthy", "", false, "Unhealthy partitions in the cluster, by problem: leader (leaderless), min_isr (below min.insync.replicas), replica (under-replicated), directory (replica in a failed log directory), reassignment (target broker is down)."},
 	{"kraftside.cluster.finding", "", false, "1 for each finding about a broker or the cluster that no other finding explains. broker is empty for the cluster."},
 	{"kraftside.topic.finding", "", false, "1 for each finding about a topic's traffic that no other finding explains."},
+	{"kraftside.risks", "", false, "Topics, groups or brokers with each kind of risk. A sidecar counts only its own groups, and has only its own broker's settings."},
 	{"kraftside.disk.size", "By", false, "Size of a log directory's file system. A sidecar reports only its own broker."},
 	{"kraftside.disk.available", "By", false, "Free space on a log directory's file system."},
 	{"kraftside.disk.inodes.used_ratio", "", false, "Share of the inodes in use on a log directory's file system; absent if not known."},

@@ -53,6 +53,8 @@ type Options struct {
 	BrokerApplied func() (kafka.Offset, bool)
 	// Health is a cache shared with other components that check the same cluster. If it is nil, the meter uses its own.
 	Health *health.Cache
+	// Risks counts the subjects with each kind of risk. It may be nil. Its types are internal, and only for kraftside's own packages.
+	Risks func(*pipeline.View, *diagnose.Checker) map[string]int
 	// Ready reports whether the sidecar is ready.
 	Ready func() bool
 	// Store returns the state of the store. It is nil without a store.

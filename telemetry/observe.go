@@ -101,6 +101,7 @@ func (m *Meter) observe(r *reading) {
 	}
 	ofGroups.findings(m.findings.of(v, m.o.Now(), len(fresh) == 0, checker, tracker))
 	r.clusterFindings(v, checker)
+	r.basedOn(fresh.Metadata()).risks(v, checker)
 	r.disks(v)
 	r.signals(v)
 	if m.o.Exporter != nil {
@@ -140,6 +141,16 @@ func (r *reading) health(v *pipeline.View) {
 		"directory": h.OfflineDirectory.Count, "reassignment": h.Waiting.Count,
 	} {
 		r.set("kraftside.partitions.unhealthy", float64(n), "lacks", lacks)
+	}
+}
+
+func (r *reading) risks(v *pipeline.View, checker *diagnose.Checker) {
+	if r.meter.o.Risks == nil || !v.MetadataKnown() {
+		return
+	}
+	counts := r.meter.o.Risks(v, checker)
+	for _, kind := range api.RiskKinds {
+		r.set("kraftside.risks", float64(counts[kind]), "kind", kind)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/internal/platform/textfile"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/web/api"
 )
 
 // ruleKind holds what differs between the rules for groups, topics and brokers.
@@ -34,11 +35,13 @@ var (
 	brokerRules = &ruleKind{"brokers", "max-write-delay", func(r *grouprules.Rule) **time.Duration { return &r.MaxWriteDelay }, ""}
 )
 
+const acceptKey = "accept-risks"
+
 func (k *ruleKind) keys() []string {
 	if k == brokerRules {
-		return []string{"match", k.objectiveKey, "ignore", "until"}
+		return []string{"match", k.objectiveKey, "ignore", "until", acceptKey}
 	}
-	return []string{"match", "labels", k.objectiveKey, "ignore", "until"}
+	return []string{"match", "labels", k.objectiveKey, "ignore", "until", acceptKey}
 }
 
 // objectiveOf returns nil if a rule sets no objective.
@@ -135,6 +138,13 @@ func (l *ruleList) node() *yaml.Node {
 		if !r.Until.IsZero() {
 			add(rule, "until", textNode(r.Until.Format(time.RFC3339)))
 		}
+		if r.AcceptedRisks != nil {
+			kinds := &yaml.Node{Kind: yaml.SequenceNode}
+			for _, kind := range *r.AcceptedRisks {
+				kinds.Content = append(kinds.Content, textNode(kind))
+			}
+			add(rule, acceptKey, kinds)
+		}
 		list.Content = append(list.Content, rule)
 	}
 	return list
@@ -199,6 +209,8 @@ func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
 		case isNull(value):
 		case key.Value == "labels":
 			r.Labels = p.labels(value)
+		case key.Value == acceptKey:
+			r.AcceptedRisks = p.riskKinds(value)
 		case value.Kind != yaml.ScalarNode:
 			p.fail(value, "%s is a list or a mapping; expected one value, in quotes if it starts with [ or {", key.Value)
 		case key.Value == "match":
@@ -221,6 +233,7 @@ func (p *ruleParser) rule(n *yaml.Node) (r grouprules.Rule) {
 		p.fail(n, "until only ends ignore; add ignore: true")
 	case p.kind == brokerRules && ignoresForever:
 		p.fail(n, "a broker can only be ignored for a limited time; set ignore: true and until")
+	case r.AcceptedRisks != nil:
 	case p.kind == brokerRules && r.Ignore == nil && r.MaxWriteDelay == nil:
 		p.fail(n, "the rule has no effect; set max-write-delay, or ignore: true and until")
 	case len(r.Labels) == 0 && p.kind.objectiveOf(&r) == nil && r.Ignore == nil:
@@ -236,6 +249,22 @@ func (p *ruleParser) objective(key, n *yaml.Node) *time.Duration {
 		p.fail(n, "%s is %q; expected at least 1s, or 0 for no objective", key.Value, n.Value)
 	}
 	return d
+}
+
+// riskKinds accepts one kind, or a list.
+func (p *ruleParser) riskKinds(n *yaml.Node) *[]string {
+	items, kinds := []*yaml.Node{n}, []string{}
+	if n.Kind == yaml.SequenceNode {
+		items = n.Content
+	}
+	for _, item := range items {
+		kind := target(item).Value
+		if !slices.Contains(api.RiskKinds, kind) {
+			p.fail(item, "%s has the unknown risk %s; valid risks are %s", acceptKey, quoteName(kind), humanize.And(api.RiskKinds))
+		}
+		kinds = append(kinds, kind)
+	}
+	return &kinds
 }
 
 // until requires a date and a zone, so that the rule ends at the same time on every instance and after every restart.
@@ -336,7 +365,7 @@ func (c *Config) Rules() Rules { return Rules{c.Groups.Rules, c.Topics.Rules, c.
 func (c *Config) RuleHints() []string {
 	hints := slices.Concat(groupRules.hints(c.Groups.Rules), topicRules.hints(c.Topics.Rules), brokerRules.hints(c.Brokers.Rules))
 	switch {
-	case len(c.Topics.Rules) == 0:
+	case len(c.Topics.Rules) == 0, slices.ContainsFunc(c.Topics.Rules, func(r grouprules.Rule) bool { return r.AcceptedRisks != nil }):
 	case !c.Topics.Traffic:
 		hints = append(hints, "topics.rules has no effect, because topics.traffic is false")
 	case c.Lag.Source == LagNone:
@@ -402,12 +431,13 @@ func (f *RulesFile) Poll() (rules Rules, isNew bool, err error) {
 	return c.Rules(), true, err
 }
 
-// RulesFromEnvironment returns the rules in KRAFTSIDE_GROUPS_RULES that apply now, for commands that read files. Those see no traffic, so
-// topic rules do not apply. getenv is os.Getenv.
-func RulesFromEnvironment(getenv func(string) string) (rules []grouprules.Rule, err error) {
-	name := variable(groupRules.settingKey())
-	if err := (&ruleList{&rules, groupRules}).set([]string{unquoted(getenv(name))}); err != nil {
-		return nil, fmt.Errorf("%s %w", name, err)
+// RulesFromEnvironment returns the rules in the environment that apply now, for commands that read files. getenv is os.Getenv.
+func RulesFromEnvironment(getenv func(string) string) (rules Rules, err error) {
+	for _, l := range []ruleList{{&rules.Groups, groupRules}, {&rules.Topics, topicRules}, {&rules.Brokers, brokerRules}} {
+		name := variable(l.kind.settingKey())
+		if err := l.set([]string{unquoted(getenv(name))}); err != nil {
+			return Rules{}, fmt.Errorf("%s %w", name, err)
+		}
 	}
-	return grouprules.InEffect(rules, time.Now()), nil
+	return rules.InEffect(time.Now()), nil
 }

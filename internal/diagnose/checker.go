@@ -11,6 +11,7 @@ import (
 	"github.com/kraftside/kraftside/internal/diagnose/group"
 	"github.com/kraftside/kraftside/internal/facts/health"
 	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/pipeline"
 )
 
@@ -101,6 +102,9 @@ func (c *Checker) CheckSubject(id subject.ID) (r Report, exists bool) {
 	}
 	return c.withRelated(id, r), exists
 }
+
+// Connection returns how the commands in remedies reach the cluster.
+func (c *Checker) Connection() kafkacmd.Connection { return c.shared.Connection() }
 
 // ClusterState returns the facts about the brokers, the partitions and the controllers, or nil if the health is not known.
 func (c *Checker) ClusterState() *ClusterState { return c.state() }

@@ -138,15 +138,45 @@ func (b *builder) stop(broker *image.Broker) error {
 
 // leave removes a broker from the ISR of a partition (ReplicationControlManager.generateLeaderAndIsrUpdates).
 func (b *builder) leave(r *recorder, c *partitionChange, id nodeID) {
-	if !slices.Contains(c.isr, id) {
-		return
+	if slices.Contains(c.isr, id) {
+		b.leaveISR(c, []nodeID{id}, b.isUp)
+		r.write(c)
 	}
-	c.isr = except(c.isr, id)
-	b.elect(c, func(other nodeID) bool { return other != id && b.isUp(other) })
+}
+
+// leaveISR removes some brokers from an ISR, and elects a leader among the others for which isUp is true.
+func (b *builder) leaveISR(c *partitionChange, ids []nodeID, isUp func(nodeID) bool) {
+	c.isr = without(c.isr, ids)
+	b.elect(c, func(other nodeID) bool { return !slices.Contains(ids, other) && isUp(other) })
 	if len(c.isr) == 0 {
 		c.isr = c.was.Isr
 	}
-	r.write(c)
+}
+
+// failRack adds a plan step for each running broker of a rack, which stops it.
+func (b *builder) failRack(c *Change) error {
+	if c.Rack == nil {
+		return invalid("the change must specify a rack")
+	}
+	var racks []string
+	for broker := range b.image().Cluster().Brokers() {
+		if broker.Rack == nil {
+			continue
+		}
+		if racks = append(racks, *broker.Rack); *broker.Rack == *c.Rack {
+			if err := b.stop(broker); err != nil {
+				return err
+			}
+		}
+	}
+	slices.Sort(racks)
+	switch racks = slices.Compact(racks); {
+	case len(racks) == 0:
+		return notFound("no broker has a rack")
+	case !slices.Contains(racks, *c.Rack):
+		return notFound("no broker is in rack %.100q (racks: %s)", *c.Rack, humanize.And(humanize.Limit(humanize.Names(racks), maxListed)))
+	}
+	return nil
 }
 
 // isUp reports whether a broker can lead partitions (ClusterControlManager.isActive).

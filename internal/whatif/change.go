@@ -33,11 +33,16 @@ const (
 	MoveCoordinator  Kind = "moveCoordinator"  // Partition, Broker
 	Upgrade          Kind = "upgrade"          // From
 	Downgrade        Kind = "downgrade"        // To
+	FailRack         Kind = "failRack"         // Rack
+	SetConfig        Kind = "setConfig"        // Topic or Broker, Name, Value
+	ResetOffsets     Kind = "resetOffsets"     // Group, To, Topic, Partition
+	ElectLeaders     Kind = "electLeaders"
 )
 
 var kinds = []string{
 	string(Reassign), string(AddPartitions), string(CreateTopic), string(DeleteTopic), string(Rack),
 	string(RestartBroker), string(UnregisterBroker), string(MoveCoordinator), string(Upgrade), string(Downgrade),
+	string(FailRack), string(SetConfig), string(ResetOffsets), string(ElectLeaders),
 }
 
 // Change is one planned change. Fields that do not apply to its kind are omitted.
@@ -51,6 +56,10 @@ type Change struct {
 	//   - moveCoordinator: [Change.Partition] and [Change.Broker].
 	//   - upgrade: [Change.From]. It must be the only change in its plan.
 	//   - downgrade: [Change.To]. It must be the only change in its plan.
+	//   - failRack: [Change.Rack]. Its brokers stop, and stay down.
+	//   - setConfig: [Change.Name] and [Change.Value], with [Change.Topic], [Change.Broker], or neither for the default of all brokers.
+	//   - resetOffsets: [Change.Group] and [Change.To], and optionally [Change.Topic] and [Change.Partition].
+	//   - electLeaders: no field. Every partition gets its preferred leader.
 	Kind Kind `json:"kind"`
 	// Topic is the topic name.
 	Topic string `json:"topic,omitempty"`
@@ -58,14 +67,21 @@ type Change struct {
 	Partitions int32 `json:"partitions,omitempty"`
 	// Broker is the broker ID.
 	Broker *kafka.NodeID `json:"broker,omitempty"`
-	// Rack is the broker's new rack. An empty string removes the rack.
+	// Rack is the rack that fails, or the broker's new rack. An empty string removes a broker's rack.
 	Rack *string `json:"rack,omitempty"`
-	// Partition is a __consumer_offsets partition.
+	// Partition is a partition of __consumer_offsets, or of the topic whose offsets are reset.
 	Partition *int32 `json:"partition,omitempty"`
 	// From is the Kafka release being upgraded from: 3.3 to 4.4. An upgrade from 3.x is to 4.x.
 	From string `json:"from,omitempty"`
-	// To is the Kafka release being downgraded to: 4.0.
+	// To is the Kafka release being downgraded to: 4.0. For an offset reset, it is earliest, latest, an offset, a shift such as +10 or
+	// -10, or an RFC 3339 time.
 	To string `json:"to,omitempty"`
+	// Group is the group ID.
+	Group string `json:"group,omitempty"`
+	// Name is the name of a setting.
+	Name string `json:"name,omitempty"`
+	// Value is the setting's new value. Without it, the setting returns to its default.
+	Value *string `json:"value,omitempty"`
 	// Plan is a reassignment in the JSON format of kafka-reassign-partitions. The HTTP API also accepts the text of
 	// such a file as a string.
 	Plan json.RawMessage `json:"plan,omitempty"`

@@ -20,6 +20,8 @@
 // long, and how to avoid it. Elections and unregistrations that lose messages are recorded as they are simulated. Where a
 // step depends on an unknown fact, such as whether a throttled replica catches up, the plan has a worst case too.
 //
+// A Prober uses the same elections to find the failures that a partition would not survive, for package risks.
+//
 // # Limits
 //
 // The package does not guess the controller's choices: the ID of a new topic, and the brokers of new partitions when

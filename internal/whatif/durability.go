@@ -24,6 +24,14 @@ const (
 	FewerRacks DurabilityKind = "fewerRacks"
 )
 
+// These are the kinds that only a setting causes. See weakenings.
+const (
+	NoSpare             DurabilityKind = "noSpareReplica"
+	ElectsUncleanly     DurabilityKind = "uncleanElection"
+	NeedsEveryRack      DurabilityKind = "rackMajority"
+	AcknowledgesOneCopy DurabilityKind = "singleCopyWrites"
+)
+
 var durabilityKinds = []DurabilityKind{ReplicasBelowMinISR, FewerReplicas, FewerRacks}
 
 // DurabilityLoss is a set of partitions that a plan makes less durable in the same way.
@@ -46,8 +54,8 @@ type durabilityKey struct {
 // (Partition.effectiveMinIsr).
 const supports37 = 15
 
-// DurabilityLosses returns the partitions that have fewer replicas, or replicas in fewer racks, once the plan has
-// completed, most severe first. reported is the configuration reported by the brokers and may be nil.
+// DurabilityLosses returns the partitions that have fewer replicas, replicas in fewer racks or weaker settings once the plan has
+// completed. reported is the configuration reported by the brokers and may be nil.
 // assumed is true if Kafka's default min.insync.replicas was used for a partition that loses replicas.
 func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityLoss, assumed bool) {
 	minISR := brokerconfig.Configs{Log: p.End().Configs(), Told: reported}.MinISR()
@@ -90,7 +98,7 @@ func (p *Plan) DurabilityLosses(reported *brokerconfig.Told) (list []DurabilityL
 			Kind: key.kind, Partitions: len(names), First: names[:min(len(names), maxFirst)], Summary: key.summary(len(names)),
 		})
 	}
-	return list, assumed
+	return append(list, p.weakened(reported)...), assumed
 }
 
 // changedBrokers returns the brokers that the plan puts in another rack, and those that it unregisters.

@@ -87,7 +87,7 @@ func (b *builder) moves(r *Reassignment, setsThrottle bool) (moves []move, err e
 			if !ok {
 				return nil, fmt.Errorf("partition %d of topic %s: %w", *p.Partition, p.Topic, b.noBroker(id))
 			}
-			if isCordoned(broker) {
+			if IsCordoned(broker) {
 				return nil, invalid("partition %d of topic %s: "+
 					"the controller would reject broker %d because all of its log directories are cordoned",
 					*p.Partition, p.Topic, id)
@@ -222,6 +222,10 @@ func (b *builder) preferLeaders(include func(image.Topic, int32, *image.Partitio
 	if !b.plan.leadersReturn {
 		return nil
 	}
+	return b.electPreferred(include)
+}
+
+func (b *builder) electPreferred(include func(image.Topic, int32, *image.Partition) bool) error {
 	return b.step(step{after: wording.PlanPreferredLeadersElected, spread: true}, func(r *recorder) {
 		b.partitions(func(t image.Topic, number int32, p *image.Partition) {
 			if len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && slices.Contains(p.Isr, p.Replicas[0]) &&

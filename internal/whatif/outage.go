@@ -64,11 +64,13 @@ const maxFirst = 50
 // ISR shrinks, because no broker reported its own value.
 func (p *Plan) Outages(reported *brokerconfig.Told) (list []Outage, assumed bool) {
 	w := outageTracker{
-		plan: p, minISR: brokerconfig.Configs{Log: p.Start().Configs(), Told: reported}.MinISR(),
-		open: make(map[loss]onset), found: make(map[outageKey]*outage),
+		plan: p, open: make(map[loss]onset), found: make(map[outageKey]*outage),
+	}
+	for _, m := range p.images {
+		w.minISR = append(w.minISR, brokerconfig.Configs{Log: m.Configs(), Told: reported}.MinISR())
 	}
 	for number := range p.steps {
-		for _, name := range slices.Sorted(maps.Keys(p.steps[number].touched)) {
+		for _, name := range append(slices.Sorted(maps.Keys(p.steps[number].touched)), p.steps[number].reconfigured...) {
 			w.topic(number, name)
 		}
 	}
@@ -79,10 +81,10 @@ func (p *Plan) Outages(reported *brokerconfig.Told) (list []Outage, assumed bool
 }
 
 // outageTracker tracks partition outages through the steps of a plan. A plan step can change only the partitions of the
-// topics that its records refer to.
+// topics that its records refer to, or reconfigure.
 type outageTracker struct {
 	plan    *Plan
-	minISR  *brokerconfig.MinISR
+	minISR  []*brokerconfig.MinISR // by plan image
 	assumed bool
 	open    map[loss]onset
 	found   map[outageKey]*outage
@@ -126,7 +128,7 @@ func (w *outageTracker) topic(step int, name string) {
 		switch {
 		case !existed || !before.Partition(number, &was):
 			was = image.Partition{} // a new partition has nothing to lose
-		case was.PartitionEpoch == is.PartitionEpoch:
+		case was.PartitionEpoch == is.PartitionEpoch && w.plan.steps[step].reconfigured == nil:
 			continue
 		}
 		w.partition(step, TopicPartition{name, number}, &was, is)
@@ -136,7 +138,7 @@ func (w *outageTracker) topic(step int, name string) {
 // partition starts or ends a partition's outages by comparing its state before and after a plan step.
 func (w *outageTracker) partition(step int, name TopicPartition, was, is *image.Partition) {
 	if len(is.Isr) < len(was.Isr) && len(is.Replicas) > 1 {
-		_, known := w.minISR.Of(name.Topic, is.Leader)
+		_, known := w.minISR[step+1].Of(name.Topic, is.Leader)
 		w.assumed = w.assumed || !known
 	}
 	for _, kind := range kindsOf(name.Topic) {
@@ -175,7 +177,11 @@ func (w *outageTracker) lacks(l loss, image int, p *image.Partition) bool {
 		_, isBlocked := w.unblock(image, p)
 		return isBlocked
 	}
-	needed, _ := w.minISR.Needed(l.Topic, p)
+	return lacksInSyncReplicas(w.minISR[image], l.Topic, p)
+}
+
+func lacksInSyncReplicas(minISR *brokerconfig.MinISR, topic string, p *image.Partition) bool {
+	needed, _ := minISR.Needed(topic, p)
 	return len(p.Isr) < needed
 }
 

@@ -22,7 +22,7 @@ func (b *builder) place(n int) (*placement, error) {
 	racks := make(map[string]struct{})
 	for broker := range b.image().Cluster().Brokers() {
 		switch {
-		case isCordoned(broker) || broker.InControlledShutdown && !broker.Fenced:
+		case IsCordoned(broker) || broker.InControlledShutdown && !broker.Fenced:
 			continue
 		case broker.Fenced:
 			down = append(down, broker.ID)
@@ -50,9 +50,9 @@ func (p *placement) partition(topic kafka.TopicID, number int32) *record.Partiti
 	}
 }
 
-// isCordoned reports whether a broker accepts no new replicas because all its log directories are cordoned (KIP-1066,
+// IsCordoned reports whether a broker accepts no new replicas because all its log directories are cordoned (KIP-1066,
 // BrokerRegistration.hasUncordonedDirs).
-func isCordoned(b *image.Broker) bool {
+func IsCordoned(b *image.Broker) bool {
 	return len(b.LogDirs) > 0 &&
 		!slices.ContainsFunc(b.LogDirs, func(dir kafka.UUID) bool { return !slices.Contains(b.CordonedLogDirs, dir) })
 }

@@ -94,6 +94,8 @@ type step struct {
 	moved   map[int32]struct{} // __consumer_offsets partitions whose coordinator changes
 	// deleted is the topic that the step deletes, or "".
 	deleted string
+	// reconfigured lists the topics whose settings the step may change.
+	reconfigured []string
 }
 
 // Cluster is the known state of a cluster before a plan.
@@ -208,6 +210,14 @@ func (b *builder) change(c *Change) error {
 		return b.upgrade(c)
 	case Downgrade:
 		return b.downgrade(c)
+	case FailRack:
+		return b.failRack(c)
+	case SetConfig:
+		return b.setConfig(c)
+	case ResetOffsets:
+		return b.resetOffsets(c)
+	case ElectLeaders:
+		return b.electPreferred(func(image.Topic, int32, *image.Partition) bool { return true })
 	}
 	return invalid("unknown kind of change%s", didYouMean(string(c.Kind), kinds))
 }

@@ -42,7 +42,7 @@ func (p *Plan) QuorumOutages(q health.Quorum) (list []Outage, assumedUp []nodeID
 
 // quorumAdvice says how to make q tolerate the loss of one more voter.
 func quorumAdvice(q health.Quorum) string {
-	if len(q.Voters)-1 < q.Majority() {
+	if !q.Survives(1) {
 		return wording.OutageAddVoters
 	}
 	if lagging := slices.Concat(q.In(health.VoterNotFetching), q.In(health.VoterBehind)); len(lagging) > 0 {

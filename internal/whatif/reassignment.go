@@ -27,7 +27,7 @@ type NewReplicas struct {
 	Partition *int32         `json:"partition"`
 	Replicas  []kafka.NodeID `json:"replicas"`
 	// LogDirs holds log directory paths, which do not appear in cluster metadata.
-	LogDirs []string `json:"log_dirs"`
+	LogDirs []string `json:"log_dirs,omitempty"`
 }
 
 // ParseReassignment parses a reassignment and validates it as far as possible without a cluster. Errors wrap ErrInvalid

@@ -40,8 +40,8 @@ func (w *outageTracker) remedy(l loss, image int, before, after *image.Partition
 		}
 	}
 	r := remedy{means: addReplica, isr: len(after.Isr)}
-	configured, _ := w.minISR.Of(l.Topic, after.Leader)
-	needed, _ := w.minISR.Needed(l.Topic, after)
+	configured, _ := w.minISR[image].Of(l.Topic, after.Leader)
+	needed, _ := w.minISR[image].Needed(l.Topic, after)
 	refuses := l.kind == UnderMinISR || l.kind == CoordinatorUnderMinISR
 	switch {
 	case !refuses && len(behind) > 0, refuses && len(after.Isr)+len(behind) >= needed:

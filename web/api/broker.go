@@ -18,6 +18,8 @@ type Broker struct {
 	Rack *string `json:"rack"`
 	// Fenced is true if the controller has fenced the broker.
 	Fenced bool `json:"fenced"`
+	// Size is the size of the local logs of its replicas. It is present if the request has the parameter measure, and it is known.
+	Size *TopicSize `json:"size,omitempty"`
 	// Detail is present only on request.
 	Detail *BrokerDetail `json:"detail,omitempty"`
 }

@@ -102,7 +102,7 @@ var (
 func paged(own ...*openapi3.Parameter) parameters { return slices.Concat(own, pageParameters) }
 
 var measureParameter = queryParameter("measure", openapi3.NewBoolSchema(),
-	"Also return sizes. They are read from the leaders, for up to 10,000 partitions per broker and minute.")
+	"Also return sizes. They are read from the brokers, for up to 10,000 partitions per broker and minute. A topic also gets the time of its newest message.")
 
 var producersParameter = queryParameter("producers", openapi3.NewBoolSchema(),
 	"Also describe the topic's producers. Each instance samples the batch headers of up to five topics per minute.")
@@ -121,7 +121,12 @@ func routes(s *schemas) []route {
 		{
 			pattern: "GET /v1/brokers", id: "listBrokers", tag: "Cluster", response: api.BrokerList{},
 			summary:    "List the registered brokers",
-			parameters: parameters{queryParameter("detail", openapi3.NewBoolSchema().WithDefault(false), "Include `detail`.")},
+			parameters: parameters{queryParameter("detail", openapi3.NewBoolSchema().WithDefault(false), "Include `detail`."), measureParameter, localParameter},
+		},
+		{
+			pattern: "GET /v1/risks", id: "listRisks", tag: "Cluster", response: api.RiskList{},
+			summary:    "List what will cause an outage or a loss, with the fixes",
+			parameters: parameters{localParameter},
 		},
 		{
 			pattern: "GET /v1/topics", id: "listTopics", tag: "Cluster", response: api.TopicList[api.Topic]{},

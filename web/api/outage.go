@@ -47,6 +47,8 @@ type DurabilityLoss struct {
 	//   - replicasBelowMinIsr: the partitions are left with fewer replicas than min.insync.replicas.
 	//   - fewerReplicas: the partitions get a lower replication factor, or keep a replica on a broker that the plan unregisters.
 	//   - fewerRacks: the replicas are in fewer racks than before.
+	//
+	// A setting adds the kinds noSpareReplica, uncleanElection, rackMajority and singleCopyWrites, which are as in [Risk.Kind].
 	Kind string `json:"kind"`
 	// Partitions counts the affected partitions and names at most 50.
 	Partitions PartitionCount `json:"partitions"`

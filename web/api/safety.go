@@ -23,12 +23,15 @@ type Safety struct {
 	// Costs lists the durability that the plan gives up, the data that it copies and the coordinators that it moves, as sentences.
 	// It omits the rebalances.
 	Costs []string `json:"costs,omitempty"`
+	// MaxLostMessages bounds the unconsumed messages that a shorter retention deletes or an offset reset skips, summed over the groups,
+	// as of their last measured lag. It is absent for other plans, and if it is unknown.
+	MaxLostMessages *int64 `json:"maxLostMessages,omitempty"`
 }
 
 // SafetyCheck is one result on which a verdict rests.
 type SafetyCheck struct {
-	// Name is "availability", "messages", "keys", "quorum", "writes", "applications", "disks", "completion", "redundancy", "problems",
-	// "brokers" or "data". Later releases may add names.
+	// Name is "availability", "messages", "keys", "quorum", "writes", "applications", "disks", "completion", "redundancy", "settings",
+	// "problems", "brokers" or "data". Later releases may add names.
 	Name string `json:"name"`
 	// Verdict is as in [Safety.Verdict].
 	Verdict string `json:"verdict"`

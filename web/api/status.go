@@ -43,6 +43,10 @@ type Status struct {
 	Findings []Finding `json:"findings,omitempty"`
 	// Attention summarizes the groups that have a critical finding or a warning. It is absent if there are none.
 	Attention *Attention `json:"attention,omitempty"`
+	// Risks is the number of entries in /v1/risks. It is absent if there are none, and can be minutes old in a large cluster.
+	Risks int `json:"risks,omitempty"`
+	// RiskFacts takes the place of [Status.Risks] in a local response.
+	RiskFacts *RiskFacts `json:"riskFacts,omitempty"`
 	// IgnoredGroups lists up to 10 groups that would be critical if a group rule did not ignore them, sorted by ID.
 	IgnoredGroups []string `json:"ignoredGroups,omitempty"`
 	// IgnoreRules lists this instance's rules that ignore brokers, topics or groups now, in that order.

@@ -22,6 +22,11 @@ type Topic struct {
 	Traffic *TopicTraffic `json:"traffic,omitempty"`
 	// Size is present if the request has the parameter measure, and the instance can read logs or query brokers.
 	Size *TopicSize `json:"size,omitempty"`
+	// NewestMessage accompanies [Topic.Size] if the instance has seen no write, and has read every partition's newest timestamp.
+	NewestMessage *NewestMessage `json:"newestMessage,omitempty"`
+	// Settings holds the settings in which the topic overrides the brokers' defaults, apart from secrets. It is present in a response
+	// about one topic, if they are known.
+	Settings map[string]string `json:"settings,omitzero"`
 	// Producers is present if a request for one topic has the parameter producers, and anything is known about them.
 	Producers *TopicProducers `json:"producers,omitempty"`
 	// ChangedAt identifies the latest metadata record that referred to the topic. It is null if none of the queried

@@ -24,12 +24,22 @@ type TopicSize struct {
 	Problem string `json:"problem,omitempty"`
 }
 
+// NewestMessage describes the newest message in a topic's logs. It is up to a minute old.
+type NewestMessage struct {
+	// At is its timestamp, which its producer may have set, or null if the logs have no message.
+	At *Time `json:"at"`
+}
+
 // LeaderSize is the part of a topic's size that some of its leaders have reported.
 type LeaderSize struct {
 	// Bytes is the total size of the measured partitions.
 	Bytes int64 `json:"bytes"`
 	// Partitions is the number of measured partitions.
 	Partitions int `json:"partitions"`
+	// DatedPartitions is the number of partitions whose newest message was looked up.
+	DatedPartitions int `json:"datedPartitions,omitempty"`
+	// Newest is the highest of those timestamps in Unix milliseconds, or 0 if the partitions are empty.
+	Newest int64 `json:"newest,omitempty"`
 	// Problem says why other partitions were not measured, if that is known. Its wording may change.
 	Problem string `json:"problem,omitempty"`
 }

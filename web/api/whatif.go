@@ -13,6 +13,8 @@ type Whatif[P any] struct {
 	// EmptyPartitions counts, for each topic that the plan deletes, the partitions that the instance has found to have no messages.
 	// It accompanies [Whatif.Checks].
 	EmptyPartitions map[string]int `json:"emptyPartitions,omitempty"`
+	// PlanBacklogs accompanies [Whatif.Checks] if the plan shortens a retention or resets offsets.
+	PlanBacklogs *PlanBacklogs `json:"planBacklogs,omitempty"`
 	Harm
 	// DeletedTopics has an entry for each topic that the plan deletes, sorted by name. Every page repeats it.
 	DeletedTopics []DeletedTopic `json:"deletedTopics,omitempty"`

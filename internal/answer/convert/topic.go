@@ -5,6 +5,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/metadatalog/record"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/topichash"
 	"github.com/kraftside/kraftside/web/api"
@@ -86,3 +87,14 @@ func (t *Topics) partition(number int32, p *image.Partition) api.Partition {
 
 // nodes returns a copy of ids. The partition that owns the original slice is overwritten later.
 func nodes(ids []kafka.NodeID) []kafka.NodeID { return append([]kafka.NodeID{}, ids...) }
+
+// TopicSettings returns the value of api.Topic.Settings from the metadata log.
+func TopicSettings(m *image.MetadataImage, topic string) map[string]string {
+	values := make(map[string]string)
+	for c := range m.Configs().Of(image.ConfigResource{Type: image.TopicConfig, Name: topic}) {
+		if !record.SensitiveConfig(c.Key) {
+			values[c.Key] = c.Value
+		}
+	}
+	return values
+}

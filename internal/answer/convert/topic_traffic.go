@@ -41,3 +41,15 @@ func TopicSize(s api.LeaderSizes, topic image.Topic) *api.TopicSize {
 	}
 	return &api.TopicSize{Bytes: &sum.Bytes, IsBound: true, Problem: problem}
 }
+
+// NewestMessage returns nil unless all of a topic's partitions were dated.
+func NewestMessage(s api.LeaderSizes, topic image.Topic) *api.NewestMessage {
+	sum := s[topic.Name()]
+	switch {
+	case sum.DatedPartitions != topic.NumPartitions():
+		return nil
+	case sum.Newest <= 0:
+		return new(api.NewestMessage)
+	}
+	return &api.NewestMessage{At: new(api.Time(sum.Newest))}
+}

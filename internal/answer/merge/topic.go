@@ -20,7 +20,10 @@ func Subscriptions(s api.Subscriptions, others api.Subscriptions) {
 func LeaderSizes(s api.LeaderSizes, others api.LeaderSizes) {
 	for topic, other := range others {
 		own := s[topic]
-		s[topic] = api.LeaderSize{Bytes: own.Bytes + other.Bytes, Partitions: own.Partitions + other.Partitions, Problem: cmp.Or(own.Problem, other.Problem)}
+		s[topic] = api.LeaderSize{
+			Bytes: own.Bytes + other.Bytes, Partitions: own.Partitions + other.Partitions, Problem: cmp.Or(own.Problem, other.Problem),
+			DatedPartitions: own.DatedPartitions + other.DatedPartitions, Newest: max(own.Newest, other.Newest),
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/collect/topicprobe"
 	"github.com/kraftside/kraftside/internal/config"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/platform/fault"
 	"github.com/kraftside/kraftside/internal/platform/supervisor"
 	"github.com/kraftside/kraftside/internal/serve/web"
@@ -68,6 +69,7 @@ func (s *Sidecar) newServer() (*server, error) {
 	if s.readsEnds() {
 		sizer := &topicprobe.Sizer{NewReader: s.directReader}
 		o.TopicSizes, o.PartitionSizes, o.EmptyPartitions = sizer.Sizes, sizer.PartitionSizes, sizer.EmptyPartitions
+		o.AddNewest, o.BrokerSizes = sizer.AddNewest, sizer.BrokerSizes
 		o.SampleBatches = (&topicprobe.BatchSampler{Source: s.tailSource}).Sample
 		o.SampleTraffic = func(ctx context.Context, v *pipeline.View, topics []image.Topic) []*api.TopicTraffic {
 			if s.sampleTraffic == nil {
@@ -78,6 +80,7 @@ func (s *Sidecar) newServer() (*server, error) {
 	}
 	if s.clients.queries != nil {
 		o.TransactionalIDs = (&topicprobe.TransactionalIDs{Brokers: s.liveBrokers}).Of
+		o.TopicSettings = (&topicprobe.Settings{Brokers: s.liveBrokers}).Of
 	}
 	o.Backfill = func(broker kafka.NodeID, request []byte, now time.Time) ([]byte, error) {
 		return s.pipeline.ServeBackfill(broker, request, now)
@@ -110,6 +113,7 @@ func (s *Sidecar) newMeter() (*telemetry.Meter, error) {
 		Health:        &s.health,
 		Guard:         s.guard,
 		Ready:         func() bool { return s.server.handler.Ready() },
+		Risks:         func(v *pipeline.View, c *diagnose.Checker) map[string]int { return s.server.handler.CountRisks(v, c) },
 		Lag:           s.Lag,
 		Commits:       s.commits,
 		GroupRules:    s.groupRules,

@@ -207,6 +207,9 @@ func (a *Status) background(t *display.Text) {
 	if a.hasSidecars() {
 		rows = append(rows, []string{a.instancesLabel(), a.answering(t)})
 	}
+	if isCalm := len(a.Findings) == 0 && a.Attention == nil; a.Risks > 0 && (isCalm || t.Wide) { // they can wait until the problems are solved
+		rows = append(rows, []string{"risks", fmt.Sprintf("%d; to list them, run kraftside risks", a.Risks)})
+	}
 	if a.NoReceiver {
 		rows = append(rows, []string{"alerts", t.Yellow("no receiver, so none are sent") + "; see kraftside help notifications"})
 	}

@@ -1,6 +1,8 @@
 package answer
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/facts/traffic"
@@ -27,12 +29,36 @@ func topicSizeText(s *api.TopicSize) string {
 	return humanize.Size(*s.Bytes)
 }
 
-func trafficRows(topic *api.Topic) [][]string {
+// lastWriteText prefers what kraftside has seen, because producers choose the timestamps in the log.
+func lastWriteText(t *display.Text, topic *api.Topic) string {
+	switch newest := topic.NewestMessage; {
+	case newest == nil, topic.Traffic.IsKnown() && topic.Traffic.LastWriteMaxAgeMs != nil:
+		return traffic.DescribeLastWrite(topic.Traffic)
+	case newest.At == nil:
+		return "no message"
+	default:
+		return cmp.Or(t.Ago(int64(*newest.At)), "dated in the future")
+	}
+}
+
+// settingRows lists the settings that differ from the brokers' defaults.
+func settingRows(settings map[string]string) (rows [][]string) {
+	if settings != nil && len(settings) == 0 {
+		return [][]string{{"settings", "the brokers' defaults"}}
+	}
+	label := "settings"
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		rows, label = append(rows, []string{label, humanize.Escape(name + "=" + settings[name])}), ""
+	}
+	return rows
+}
+
+func trafficRows(t *display.Text, topic *api.Topic) [][]string {
 	if topic.Traffic == nil {
 		return nil
 	}
 	return [][]string{
-		{"rate", writeRateText(topic.Traffic)}, {"last write", traffic.DescribeLastWrite(topic.Traffic)}, {"size", topicSizeText(topic.Size)},
+		{"rate", writeRateText(topic.Traffic)}, {"last write", lastWriteText(t, topic)}, {"size", topicSizeText(topic.Size)},
 	}
 }
 
@@ -45,10 +71,17 @@ func (n *topicNotes) add(topic *api.Topic) {
 	case t.Problem != "":
 		n.note("Unknown traffic: " + humanize.Escape(t.Problem) + ".")
 	case t.SampleMs > 0:
-		n.note("Rates and last writes are from a sample of a few seconds.")
+		n.note("Rates are from a sample of a few seconds.")
 	}
-	if topic.Size != nil && topic.Size.Problem != "" {
-		n.note("Unknown or partial size: " + humanize.Escape(topic.Size.Problem) + ".")
+	if topic.Size != nil && topic.Size.Bytes != nil {
+		n.note("Sizes count one replica of each partition, and no tiered storage.")
+	}
+	n.addSize(topic.Size)
+}
+
+func (n *topicNotes) addSize(size *api.TopicSize) {
+	if size != nil && size.Problem != "" {
+		n.note("Unknown or partial size: " + humanize.Escape(size.Problem) + ".")
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/topichash"
@@ -41,7 +40,7 @@ func (a *Topics) Table(t *display.Text, topics iter.Seq[api.Topic]) {
 		t.Printf("%s\n", a.none("topics", " are known"))
 		return
 	}
-	t.Fit("", rows)
+	t.Table("", rows)
 	notes.print(t)
 }
 
@@ -81,7 +80,7 @@ func (a *Topics) hashes(h *api.TopicHash) []string {
 func (a *Topics) row(t *display.Text, topic *api.Topic, showsTraffic bool) []string {
 	row := []string{humanize.Name(topic.Name), strconv.Itoa(len(topic.Partitions))}
 	if showsTraffic {
-		row = append(row, writeRateText(topic.Traffic), traffic.DescribeLastWrite(topic.Traffic), topicSizeText(topic.Size))
+		row = append(row, writeRateText(topic.Traffic), lastWriteText(t, topic), topicSizeText(topic.Size))
 	}
 	if a.hasHashColumns(t, showsTraffic) {
 		row = append(row, a.hashes(&topic.Hash)...)
@@ -132,7 +131,7 @@ func (a *Topics) Details(t *display.Text) {
 func (a *Topics) details(t *display.Text, topic *api.Topic) {
 	t.Printf("%s   %s   id %s\n\n", t.Bold(humanize.Name(topic.Name)), humanize.Count(len(topic.Partitions), "partition"),
 		topic.TopicID)
-	rows := slices.Concat(trafficRows(topic), producerRows(t, topic.Producers), [][]string{{"hash", a.hashes(&topic.Hash)[0]}})
+	rows := slices.Concat(trafficRows(t, topic), settingRows(topic.Settings), producerRows(t, topic.Producers), [][]string{{"hash", a.hashes(&topic.Hash)[0]}})
 	if a.Scheme == topichash.KIP {
 		rows = append(rows, []string{"KIP hash", number(topic.Hash.KIP)})
 	}

@@ -2,6 +2,7 @@ package ask
 
 import (
 	"context"
+	"net/url"
 	"slices"
 
 	"github.com/kraftside/kraftside/kafka"
@@ -22,4 +23,10 @@ func (c *Client) BrokerIDs(ctx context.Context) (ids []kafka.NodeID, err error) 
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids), err
+}
+
+// Brokers returns the brokers with their details and sizes.
+func (c *Client) Brokers(ctx context.Context) (*api.BrokerList, error) {
+	q := url.Values{"detail": {"true"}, "measure": {"true"}}
+	return mostComplete(ctx, c, "/brokers", q, func(l *api.BrokerList) int { return len(l.NotCurrent) })
 }

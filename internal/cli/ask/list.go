@@ -196,3 +196,21 @@ func mergePages[E any](lists []*list[E], o order[E], pick func(a, b *E) E) []E {
 	}
 	return merged
 }
+
+// mostComplete queries every server, and returns the first response with the fewest gaps.
+func mostComplete[T any](ctx context.Context, c *Client, path string, q url.Values, gaps func(*T) int) (best *T, err error) {
+	if err := c.checkSameCluster(ctx); err != nil {
+		return nil, err
+	}
+	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*T, error) {
+		response := new(T)
+		_, err := c.get(ctx, s, path, q, response)
+		return response, err
+	}))
+	for _, response := range all {
+		if best == nil || gaps(response) < gaps(best) {
+			best = response
+		}
+	}
+	return best, err
+}

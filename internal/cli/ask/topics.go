@@ -1,6 +1,7 @@
 package ask
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -45,7 +46,7 @@ func joinTopics(a, b *api.Topic) api.Topic {
 			out.Traffic = t.Traffic
 		}
 		if t.Size != nil && (out.Size == nil || t.Size.Problem == "") {
-			out.Size = t.Size
+			out.Size, out.NewestMessage = t.Size, cmp.Or(t.NewestMessage, out.NewestMessage)
 		}
 		if sampledBatches(t) > sampledBatches(&out) {
 			out.Producers = t.Producers

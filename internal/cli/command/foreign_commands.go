@@ -33,7 +33,7 @@ var actionHints = []wordHint{
 	{"create delete alter apply edit patch scale add remove rm set update reassign reassignment elect election decommission " +
 		"unregister execute", toPredict},
 	{"restart rollout roll drain maintenance", readOnly + "; to check a restart first, run kraftside whatif --restart-broker BROKER"},
-	{"reset seek", readOnly + "; reset offsets with kafka-consumer-groups.sh, and see past resets with kraftside history"},
+	{"reset seek", readOnly + "; check a reset with kraftside whatif --reset-offsets, and then run it with kafka-consumer-groups.sh"},
 	{"consume produce producer console cat", toReadLogs},
 }
 

@@ -52,7 +52,7 @@ func (o *oneShotFlags) config() (*config.Config, error) {
 	cfg, err := settings.Load(slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		isConnection := strings.HasPrefix(variable, "KRAFTSIDE_KAFKA_") && !o.isSaved
 		name, _, _ := strings.Cut(variable, "=")
-		isDiagnosis := name == "KRAFTSIDE_GROUPS_RULES" || name == "KRAFTSIDE_CONNECT_STATUS_TOPICS"
+		isDiagnosis := strings.HasSuffix(name, "_RULES") || name == "KRAFTSIDE_CONNECT_STATUS_TOPICS"
 		return !isConnection && !isDiagnosis && !strings.HasPrefix(name, "KRAFTSIDE_POLL_")
 	}))
 	if err == nil && o.commandConfig == "" && cfg.Kafka.IsPlaintext() { // a query has no flags for the settings that advice names

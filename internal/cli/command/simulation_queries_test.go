@@ -37,7 +37,7 @@ var simRoutes = []string{
 	"/v1/changes?limit=20", "/v1/topics", "/v1/topics/TOPIC", "/v1/subscriptions?first=a&last=z", "/v1/verify",
 	"/v1/events", "/v1/ends {}", "/v1/openapi.json", "/v1/incidents", "/v1/snapshot?readings&claims&records",
 	"/v1/lag?group=GROUP", "/v1/report?group=GROUP", "/v1/broker-log {}",
-	"/v1/evidence", "/v1/evidence?group=GROUP", "/v1/diagnosis", "/v1/diagnosis?broker=BROKER", "/v1/diagnosis?topic=TOPIC",
+	"/v1/risks", "/v1/evidence", "/v1/evidence?group=GROUP", "/v1/diagnosis", "/v1/diagnosis?broker=BROKER", "/v1/diagnosis?topic=TOPIC",
 	`/v1/whatif [{"kind":"rack","broker":BROKER,"rack":"elsewhere"}]`,
 }
 
@@ -56,6 +56,8 @@ var simCommands = [][]string{
 	{"report --since 2020-01-01", "report GROUP --since 2020-01-01", "explain GROUP --at 1m"},
 	{"evidence", "evidence GROUP", "evidence --broker BROKER --at 1m", "evidence --topic TOPIC --since 2020-01-01"},
 	{"verify"},
+	{"risks"},
+	{"brokers"},
 	{
 		"whatif --restart-broker BROKER", "whatif --rack BROKER=elsewhere", "whatif --unregister-broker BROKER",
 		"whatif --delete-topic TOPIC",

@@ -15,7 +15,6 @@ import (
 	"github.com/kraftside/kraftside/internal/cli/ask"
 	files "github.com/kraftside/kraftside/internal/cli/offline"
 	"github.com/kraftside/kraftside/internal/config"
-	"github.com/kraftside/kraftside/internal/config/grouprules"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
@@ -47,6 +46,8 @@ type querier interface {
 	Advice(ctx context.Context, since time.Time, group string) (*api.Groups[api.GroupAdvice], error)
 	Verify(ctx context.Context) (*api.Groups[api.Group], error)
 	Whatif(ctx context.Context, changes []whatif.Change) (*api.Whatif[api.Prediction], error)
+	Risks(ctx context.Context) (*api.RiskList, error)
+	Brokers(ctx context.Context) (*api.BrokerList, error)
 	Topics(ctx context.Context) (iter.Seq[api.Topic], *api.Completeness, error)
 	Topic(ctx context.Context, name string) (*api.OneTopic, error)
 	BrokerIDs(ctx context.Context) ([]kafka.NodeID, error)
@@ -112,7 +113,7 @@ func (s *source) open(out *display.Output) (*openSource, error) {
 		if err != nil {
 			return nil, cli.Errorf(cli.BadUsage, "%s: %w", s.command.Name(), err)
 		}
-		s.dirs.Rules = grouprules.New(rules)
+		s.dirs.Rules = rules.List()
 		f, err := files.Open(s.command.Context(), s.dirs, programVersion(), out)
 		if err != nil {
 			return nil, err

@@ -27,7 +27,7 @@ type task struct {
 var tasks = []task{
 	{"Find out what is wrong", []string{"explain", "status", "evidence", "groups", "incidents", "ui"}},
 	{"Look back", []string{"history", "report", "advise"}},
-	{"Plan and check a change", []string{"whatif", "verify", "topics"}},
+	{"Plan and check a change", []string{"risks", "whatif", "verify", "topics", "brokers"}},
 	{"Set up", []string{"demo", "run", "target", "config", "notify", "mcp"}},
 	{"Deploy on Kubernetes", []string{"preflight", "render", "upgrade-in-place"}},
 	{"Inspect Kafka's log files", []string{"dump", "diff", "check"}},
@@ -39,7 +39,7 @@ var tasks = []task{
 var commonFlags = map[string][]string{
 	"explain":          {"pods", "watch", "at", "since", "last", "all"},
 	"groups":           {"severity", "match", "label", "sort"},
-	"whatif":           {"restart-broker", "reassign", "add-partitions", "rack"},
+	"whatif":           {"restart-broker", "reassign", "set-config", "add-partitions", "rack"},
 	"preflight":        {"namespace", "cluster", "flavour", "pull"},
 	"upgrade-in-place": {"image", "namespace", "cluster", "flavour", "dry-run"},
 	"target add":       {"server", "bootstrap-server", "command-config", "namespace", "cluster"},

@@ -14,6 +14,7 @@ import (
 	"github.com/kraftside/kraftside/internal/cli"
 	"github.com/kraftside/kraftside/internal/platform/textfile"
 	"github.com/kraftside/kraftside/internal/text/display"
+	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -40,6 +41,7 @@ code 2 means that the change is not possible, and exit code 4 that it names a mi
 ` + sourceHelp,
 		Example: `  kraftside whatif --restart-broker 2 --wait 15m
   kraftside whatif --reassign plan.json --throttle 50000000
+  kraftside whatif --set-config topic:orders:retention.ms=3600000
   kraftside whatif --rack 2=rack-9 --add-partitions orders=12 -o json`,
 		Args: takes(0, 0, "specify changes as flags, not as arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -48,6 +50,9 @@ code 2 means that the change is not possible, and exit code 4 that it names a mi
 					"whatif: specify at least one change, such as --reassign FILE; see kraftside whatif --help")
 			}
 			if err := plan.read(c.InOrStdin()); err != nil {
+				return err
+			}
+			if err := plan.completeResets(humanize.Clock{Now: out.Now(), Zone: out.Clock.Zone}); err != nil {
 				return err
 			}
 			return gate.run(c.Context(), out, &s, plan.changes)
@@ -64,6 +69,8 @@ type planFlags struct {
 	changes  []whatif.Change
 	files    map[int]string // plan file paths, by index into changes
 	throttle int64
+	// resetTopic limits the offset resets.
+	resetTopic string
 }
 
 func (p *planFlags) addFlags(c *cobra.Command) {
@@ -85,6 +92,13 @@ func (p *planFlags) addFlags(c *cobra.Command) {
 	flag("restart-broker", "BROKER", "restart `BROKER`", brokerParser(whatif.RestartBroker))
 	flag("unregister-broker", "BROKER", "stop `BROKER` if it is running, and unregister it",
 		brokerParser(whatif.UnregisterBroker))
+	flag("fail-rack", "RACK", "lose all brokers in `RACK`", func(text string) (whatif.Change, error) {
+		return whatif.Change{Kind: whatif.FailRack, Rack: &text}, nil
+	})
+	flag("set-config", "SETTING", "change a `SETTING`: topic:TOPIC:NAME=VALUE, broker:ID:NAME=VALUE or broker:default:NAME=VALUE; "+
+		"an empty VALUE removes it", parseSetting)
+	flag("reset-offsets", "GROUP=TARGET", "reset a group's offsets to earliest, latest, an offset, +N, -N or a time (`GROUP=TARGET`)", parseReset)
+	f.StringVar(&p.resetTopic, "topic", "", "limit --reset-offsets to `TOPIC[:PARTITION]`")
 	flag("move-coordinator", "N=BROKER",
 		"make BROKER, which must be in the ISR, the leader of __consumer_offsets partition N (`N=BROKER`)", parseMove)
 	flag("upgrade-from", "VERSION", "upgrade the brokers from Kafka `VERSION` (3.3 to 4.4) to a later 4.x version",

@@ -107,6 +107,9 @@ type whatifInput struct {
 	CreateTopics      []string `json:"createTopics,omitempty" jsonschema:"each as TOPIC=PARTITIONS"`
 	AddPartitions     []string `json:"addPartitions,omitempty" jsonschema:"new total counts, each as TOPIC=PARTITIONS"`
 	DeleteTopics      []string `json:"deleteTopics,omitempty" jsonschema:"topic names"`
+	FailRacks         []string `json:"failRacks,omitempty" jsonschema:"racks that lose all of their brokers"`
+	Settings          []string `json:"settings,omitempty" jsonschema:"each as topic:TOPIC:NAME=VALUE, broker:ID:NAME=VALUE or broker:default:NAME=VALUE"`
+	ResetOffsets      []string `json:"resetOffsets,omitempty" jsonschema:"each as GROUP=TARGET, which is earliest, latest, an offset, +N, -N or a time"`
 	Reassignment      string   `json:"reassignment,omitempty" jsonschema:"the JSON text of a plan for kafka-reassign-partitions.sh"`
 	Throttle          int64    `json:"throttle,omitempty" jsonschema:"the reassignment's throttle in bytes per second, to predict its duration"`
 	UpgradeFrom       string   `json:"upgradeFrom,omitempty" jsonschema:"the current Kafka version, such as 3.9, for an upgrade without other changes"`
@@ -114,7 +117,8 @@ type whatifInput struct {
 
 func (in whatifInput) call() call {
 	c := in.command("whatif").with("create-topic", in.CreateTopics...).with("add-partitions", in.AddPartitions...).
-		with("delete-topic", in.DeleteTopics...).with("upgrade-from", in.UpgradeFrom)
+		with("delete-topic", in.DeleteTopics...).with("upgrade-from", in.UpgradeFrom).
+		with("set-config", in.Settings...).with("reset-offsets", in.ResetOffsets...)
 	if c.input = in.Reassignment; c.input != "" {
 		c = c.with("reassign", "-") // an assistant must not name a file
 	}
@@ -128,7 +132,7 @@ func (in whatifInput) call() call {
 	for _, id := range in.UnregisterBrokers {
 		c = c.with("unregister-broker", fmt.Sprint(id))
 	}
-	return c
+	return c.with("fail-rack", in.FailRacks...)
 }
 
 func (s *Server) addTools(to *mcp.Server) {
@@ -184,6 +188,10 @@ func (s *Server) addTools(to *mcp.Server) {
 			c.operand = in.Topic
 			return c
 		})
+	addTool(s, to, "brokers", "List the brokers with their leaders, replicas, data and disk usage.",
+		func(in Cluster) call { return in.command("brokers") })
+	addTool(s, to, "risks", "List what will cause an outage or a loss in a cluster that works now, worst first, each with its trigger and its fix.",
+		func(in Cluster) call { return in.command("risks") })
 	addTool(s, to, "groups", "List the consumer groups with their health and lag.",
 		func(in groupsInput) call { return in.command("groups").with("topic", in.Topic) })
 	addTool(s, to, "verify", "Compare the metadata hash that each group's coordinator has stored with the hash of the metadata log (KIP-1101).",

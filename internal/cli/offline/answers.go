@@ -64,6 +64,29 @@ func (f *Files) Whatif(ctx context.Context, changes []whatif.Change) (*api.Whati
 	return answer, err
 }
 
+// Risks returns the risks at the time at which the files end. Groups are optional, so missing ones make only a note.
+func (f *Files) Risks(ctx context.Context) (*api.RiskList, error) {
+	if f.noMetadata != nil {
+		return nil, f.noMetadata
+	}
+	list, err := f.client.Risks(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if list.Missing = nil; len(f.missing) > 0 || f.view.NumGroups() == 0 {
+		list.NotChecked = append(list.NotChecked, "The files may lack some groups.")
+	}
+	return list, nil
+}
+
+// Brokers returns the registered brokers with their partition counts.
+func (f *Files) Brokers(ctx context.Context) (*api.BrokerList, error) {
+	if f.noMetadata != nil {
+		return nil, f.noMetadata
+	}
+	return f.client.Brokers(ctx)
+}
+
 // Topics returns all topics, sorted by name. They are built lazily, because there may be a million.
 func (f *Files) Topics(context.Context) (iter.Seq[api.Topic], *api.Completeness, error) {
 	if f.noMetadata != nil {

@@ -29,6 +29,8 @@ type Reader interface {
 	Starts(context.Context, []lag.Partition) (map[lag.Partition]Offset, error)
 	// Sizes returns the bytes of the local logs. It reads no segment.
 	Sizes(context.Context, []lag.Partition) (map[lag.Partition]int64, error)
+	// Newest returns the timestamp of each log's newest message, or NoMessage.
+	Newest(context.Context, []lag.Partition) map[lag.Partition]int64
 	// LogEnds returns log end offsets, also of a follower, at the cost of one request.
 	LogEnds(context.Context, []lag.Partition) map[lag.Partition]Offset
 	// look runs lookups and also returns their cost, in requests.

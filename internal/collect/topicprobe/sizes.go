@@ -55,6 +55,7 @@ type leader struct {
 	// turn holds a value while the fields below are in use, which includes a request.
 	turn     chan struct{}
 	sizes    map[replica]int64 // -1 if the broker did not report it
+	newest   map[replica]int64 // 0 if it is unknown
 	requests int
 	err      error // ends the requests of the window
 	// offsetReadings counts the window's readings of start and end offsets. It needs no turn.
@@ -72,6 +73,9 @@ type size struct {
 	lag.Partition
 	bytes   int64
 	problem string
+	// broker has measured it. newest is set instead of the size by date.
+	broker kafka.NodeID
+	newest int64
 }
 
 // Sizes returns the sizes of some topics, which must be sorted by name. If ctx ends first, the reads continue for the next caller.
@@ -125,6 +129,34 @@ func (s *Sizer) PartitionSizes(ctx context.Context, v *pipeline.View, partitions
 	return all, problem
 }
 
+// BrokerSizes returns the total size of the replicas on each running broker that this process is responsible for.
+func (s *Sizer) BrokerSizes(ctx context.Context, v *pipeline.View) map[kafka.NodeID]*api.TopicSize {
+	held := make(map[kafka.NodeID][]replica)
+	for _, t := range v.Image.Topics().Sorted() {
+		for number, p := range t.Partitions() {
+			for _, id := range p.Replicas {
+				if len(held[id]) <= maxSizesPerBroker { // one more than the limit shows that the sum is a bound
+					held[id] = append(held[id], replica{lag.Partition{Topic: t.Name(), Number: number}, t.ID()})
+				}
+			}
+		}
+	}
+	maps.DeleteFunc(held, func(id kafka.NodeID, _ []replica) bool {
+		b, exists := v.Image.Cluster().Broker(id)
+		return !exists || b.Fenced
+	})
+	all := make(map[kafka.NodeID]*api.TopicSize)
+	for _, one := range s.measure(ctx, v, held, (*leader).measure) {
+		sum := cmp.Or(all[one.broker], new(api.TopicSize))
+		if all[one.broker] = sum; one.bytes < 0 {
+			sum.IsBound, sum.Problem = true, cmp.Or(sum.Problem, one.problem, "some replicas were not reported")
+		} else {
+			sum.Bytes = new(one.bytes + *cmp.Or(sum.Bytes, new(int64)))
+		}
+	}
+	return all
+}
+
 // A measurement returns the sizes of some of a leader's replicas, of which it reads at most limit.
 type measurement func(l *leader, ctx context.Context, replicas []replica, limit int) []size
 
@@ -146,6 +178,9 @@ func (s *Sizer) measure(ctx context.Context, v *pipeline.View, led map[kafka.Nod
 			defer func() { results <- r }()
 			defer r.panics.Recover()
 			r.sizes = take(s.leader(id), ctx, replicas, limit)
+			for i := range r.sizes {
+				r.sizes[i].broker = id
+			}
 		}()
 	}
 	for range led {
@@ -172,17 +207,25 @@ func (s *Sizer) leader(id kafka.NodeID) *leader {
 	return s.leaders[id]
 }
 
-func (l *leader) measure(ctx context.Context, replicas []replica, limit int) []size {
+// takeTurn reports whether the caller has the turn, which it must then give back. It begins a window if there is none.
+func (l *leader) takeTurn(ctx context.Context) bool {
 	select {
 	case l.turn <- struct{}{}:
-		defer func() { <-l.turn }()
 	case <-ctx.Done():
-		return nil
+		return false
 	}
 	if l.sizes == nil {
-		l.sizes = make(map[replica]int64)
+		l.sizes, l.newest = make(map[replica]int64), make(map[replica]int64)
 		time.AfterFunc(window, l.reset)
 	}
+	return true
+}
+
+func (l *leader) measure(ctx context.Context, replicas []replica, limit int) []size {
+	if !l.takeTurn(ctx) {
+		return nil
+	}
+	defer func() { <-l.turn }()
 	var missing []replica
 	for _, r := range replicas {
 		if _, isCached := l.sizes[r]; !isCached && len(l.sizes)+len(missing) < limit {
@@ -228,7 +271,7 @@ func (l *leader) read(ctx context.Context, replicas []replica) {
 
 func (l *leader) reset() {
 	l.turn <- struct{}{}
-	l.sizes, l.requests, l.err = nil, 0, nil
+	l.sizes, l.newest, l.requests, l.err = nil, nil, 0, nil
 	l.offsetReadings.Store(0)
 	<-l.turn
 }

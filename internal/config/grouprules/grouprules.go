@@ -30,6 +30,8 @@ type Settings struct {
 	MaxSilence time.Duration
 	// Ignore means that the group never needs attention.
 	Ignore bool
+	// AcceptedRisks lists the kinds of risk that are not reported. It is shared, and must not be modified.
+	AcceptedRisks []string
 }
 
 // Rule is one entry of groups.rules or topics.rules. A nil field, like an absent label, leaves the decision to later rules. A zero
@@ -40,6 +42,7 @@ type Rule struct {
 	MaxLag, MaxSilence *time.Duration
 	MaxWriteDelay      *time.Duration
 	Ignore             *bool
+	AcceptedRisks      *[]string
 	// Until is when Ignore stops applying, or zero if it has no end. A List does not know the time: see InEffect.
 	Until time.Time
 }
@@ -98,6 +101,11 @@ func (l *List) IgnoresBroker(id kafka.NodeID) bool {
 // MaxWriteDelay returns the longest acceptable time for which a broker holds up writes, or 0 if it has no such objective.
 func (l *List) MaxWriteDelay(id kafka.NodeID) time.Duration {
 	return brokerSetting(l, id, func(r *Rule) *time.Duration { return r.MaxWriteDelay })
+}
+
+// RisksAcceptedFor is like Settings.AcceptedRisks, for a broker or a controller.
+func (l *List) RisksAcceptedFor(id kafka.NodeID) []string {
+	return brokerSetting(l, id, func(r *Rule) *[]string { return r.AcceptedRisks })
 }
 
 func brokerSetting[T any](l *List, id kafka.NodeID, field func(*Rule) *T) (unset T) {
@@ -183,6 +191,9 @@ func combine(rules []*Rule) *Settings {
 		}
 		if r.Ignore != nil {
 			s.Ignore = *r.Ignore
+		}
+		if r.AcceptedRisks != nil {
+			s.AcceptedRisks = *r.AcceptedRisks
 		}
 	}
 	maps.DeleteFunc(labels, func(_, value string) bool { return value == "" })

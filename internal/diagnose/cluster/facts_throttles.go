@@ -5,7 +5,6 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/throttle"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
-	"slices"
 )
 
 var throttleSides = []throttle.Side{throttle.Follower, throttle.Leader}
@@ -38,17 +37,7 @@ const maxThrottledTopics = 10
 // removeThrottle returns the command that stops throttling some topics, and a sentence about any that it omits. Rates without
 // throttled replicas have no effect.
 func (d *diagnosis) removeThrottle(topics []string) (command kafkacmd.Command, omitted string) {
-	configsOf := func(topic string) (names []string) {
-		for _, side := range throttleSides {
-			if side.Replicas(d.Configs, topic) != "" {
-				names = append(names, side.ReplicasConfig)
-			}
-		}
-		return names
-	}
-	names := configsOf(topics[0])
-	alike := slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return !slices.Equal(configsOf(topic), names) })
-	alike = alike[:min(len(alike), maxThrottledTopics)]
+	names, alike := throttle.Alike(d.Configs, topics, maxThrottledTopics)
 	if len(alike) < len(topics) {
 		omitted = "Afterward, run kraftside again for the remaining topics."
 	}

@@ -41,15 +41,15 @@ func (d *Diagnosis) CommandLine(c kafkacmd.Command) string {
 	if c == (kafkacmd.Command{}) {
 		return ""
 	}
-	return c.Line(d.connection())
+	return c.Line(d.Connection())
 }
 
 // internalListeners holds the names that Kafka's examples, Strimzi and Confluent give to listeners that are not for clients.
 var internalListeners = []string{"CONTROLLER", "CONTROLPLANE", "REPLICATION"}
 
-// connection returns how the reader reaches the cluster. A sidecar's loopback address is useless elsewhere, so the advertised address
+// Connection returns how the reader reaches the cluster. A sidecar's loopback address is useless elsewhere, so the advertised address
 // of the same listener replaces it.
-func (s *Shared) connection() kafkacmd.Connection {
+func (s *Shared) Connection() kafkacmd.Connection {
 	to := s.View.Connection
 	port := to.Bootstrap[strings.LastIndexByte(to.Bootstrap, ':')+1:]
 	isLoopback := slices.ContainsFunc([]string{"localhost:", "127.", "[::1]:"}, func(host string) bool { return strings.HasPrefix(to.Bootstrap, host) })

@@ -88,3 +88,21 @@ func (p *Profile) EndReplay() {
 		p.Topics[i].flows = nil
 	}
 }
+
+// LongestPause returns the longest time for which the group has left messages waiting in the last five weeks: between two runs, in a
+// pause that Replay has found, or as its usual time lag.
+func (p *Profile) LongestPause(now int64) int64 {
+	const remembered = 5 * week
+	longest := p.TimeLag.Highest()
+	for _, c := range slices.Concat(p.Activity.Cycles, p.Activity.Breaks) {
+		if now-c.Start-int64(c.Period) <= remembered {
+			longest = max(longest, int64(c.Absence))
+		}
+	}
+	for _, pause := range p.Pauses {
+		if now-pause.Until <= remembered {
+			longest = max(longest, pause.Until-pause.From)
+		}
+	}
+	return longest
+}

@@ -249,3 +249,18 @@ func (g *gauge) timeLeft(rate float64) float64 {
 	}
 	return (1 - g.used) / rate
 }
+
+// trendFullAt returns when the disk is full if its daily peak keeps rising as it has for a week, or 0 unless that is within four weeks.
+// A whole week cancels the weekly cycle, and the last two days show that retention has not leveled the growth off.
+func (g *gauge) trendFullAt() int64 {
+	peakOfDay := func(ago int64) float64 { return g.hours.peak(ago, ago+day-hour) }
+	today, weekAgo := peakOfDay(0), peakOfDay(7*day)
+	rate := (today - weekAgo) / (7 * day)
+	if weekAgo == 0 || rate <= 0 || today-peakOfDay(2*day) < rate*day {
+		return 0
+	}
+	if left := (1 - today) / rate; left <= 28*day {
+		return g.now + int64(left)
+	}
+	return 0
+}

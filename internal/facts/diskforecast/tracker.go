@@ -59,7 +59,7 @@ func (t *Tracker) Observe(now int64, d readings.Disk) readings.Disk {
 		t.inodes.observe(now, d.Inodes, d.FreeInodes, nil)
 	}
 	t.survey.plan(now, t.bytes.isRacing, t.bytes.hasTrend || t.worst().level() != calm)
-	d.Filling = t.Filling()
+	d.Filling, d.TrendFullAt = t.Filling(), t.bytes.trendFullAt()
 	return d
 }
 

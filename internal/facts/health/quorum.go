@@ -125,6 +125,9 @@ func (q Quorum) After(c *image.ClusterImage) Quorum {
 // Majority returns the number of voters that must be running to elect a leader and commit metadata changes.
 func (q Quorum) Majority() int { return len(q.Voters)/2 + 1 }
 
+// Survives reports whether the quorum keeps its majority without some of its voters, if all others are running.
+func (q Quorum) Survives(failures int) bool { return len(q.Voters)-failures >= q.Majority() }
+
 // In returns the IDs of the voters that are in the given state.
 func (q Quorum) In(state VoterState) (ids []kafka.NodeID) {
 	for _, v := range q.Voters {

@@ -44,6 +44,8 @@ type Disk struct {
 	// Fault is one of the constants below, or empty. FaultSince is when it was first seen.
 	Fault      string `json:"fault,omitempty"`
 	FaultSince int64  `json:"faultSince,omitempty"`
+	// TrendFullAt is when the growth of the last week fills the disk, or 0 unless that is within four weeks.
+	TrendFullAt int64 `json:"trendFullAt,omitempty"`
 	// Filling is nil unless the disk needs attention.
 	Filling *Filling `json:"filling,omitempty"`
 }

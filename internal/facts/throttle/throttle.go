@@ -7,6 +7,7 @@ package throttle
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -62,4 +63,20 @@ func (s Side) Rate(configs brokerconfig.Configs, broker kafka.NodeID) int64 {
 		return 0
 	}
 	return max(rate, 1)
+}
+
+// Alike returns the lists of throttled replicas that the first of some topics has, and up to limit topics that have the same lists. One
+// command can delete those.
+func Alike(configs brokerconfig.Configs, topics []string, limit int) (names, alike []string) {
+	configsOf := func(topic string) (names []string) {
+		for _, side := range []Side{Follower, Leader} {
+			if side.Replicas(configs, topic) != "" {
+				names = append(names, side.ReplicasConfig)
+			}
+		}
+		return names
+	}
+	names = configsOf(topics[0])
+	alike = slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return !slices.Equal(configsOf(topic), names) })
+	return names, alike[:min(len(alike), limit)]
 }

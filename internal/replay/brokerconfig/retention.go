@@ -21,9 +21,9 @@ type Retention struct {
 // Retention returns the retention settings for the partitions of a topic that a broker leads.
 func (c Configs) Retention(topic string, leader kafka.NodeID) Retention {
 	value := func(name string) (string, bool) { return c.logSetting(topic, leader, name) }
-	policy, known := value("cleanup.policy")
+	policy, _ := value("cleanup.policy")
 	r := Retention{Ms: -1, Bytes: -1, Compact: strings.Contains(policy, "compact"), Tiered: c.isEnabled(topic, "remote.storage.enable")}
-	if known && !strings.Contains(policy, "delete") {
+	if !c.Deletes(topic, leader) {
 		return r
 	}
 	if bytes, ok := value("retention.bytes"); ok {
@@ -38,6 +38,12 @@ func (c Configs) Retention(topic string, leader kafka.NodeID) Retention {
 		r.Ms = limit(hours, 3_600_000)
 	}
 	return r
+}
+
+// Deletes reports whether retention applies to a topic, as it does by default.
+func (c Configs) Deletes(topic string, leader kafka.NodeID) bool {
+	policy, isKnown := c.logSetting(topic, leader, "cleanup.policy")
+	return !isKnown || strings.Contains(policy, "delete")
 }
 
 // LocalRetention is like Retention, but its limits are those for the segments on a broker's own disks. They differ only for a topic

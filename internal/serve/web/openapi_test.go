@@ -234,7 +234,7 @@ func TestOpenAPIRoutes(t *testing.T) {
 var recordedRequests = map[int][]string{
 	http.StatusOK: {
 		"/", "/page.js", "/page.css", "/icon.svg", "/licences.txt", "/manual?page=README.md", "/healthz", "/metrics",
-		"/v1/openapi.json", "/v1/status?local=true", "/v1/brokers", "/v1/brokers?detail=true", "/v1/verify",
+		"/v1/openapi.json", "/v1/status?local=true", "/v1/brokers", "/v1/brokers?detail=true", "/v1/risks", "/v1/risks?local=true", "/v1/verify",
 		"/v1/groups", "/v1/groups?limit=1&after=AW1haWxlcg&bytes=100000&type=share,consumer&match=.",
 		"/v1/summaries", "/v1/summaries?verdict=stale&state=Stable",
 		"/v1/groups/archive", "/v1/groups/fulfilment", "/v1/groups/loyalty", "/v1/groups/reports",

@@ -94,7 +94,13 @@ type Options struct {
 	Traffic func(ctx context.Context, request []byte) ([]byte, error)
 	// TopicSizes measures some topics, sorted by name, on the leaders that this process is responsible for. It may be nil.
 	TopicSizes func(context.Context, *pipeline.View, []image.Topic) api.LeaderSizes
-	// PartitionSizes is the same for some partitions. It may be nil. problem says why some are missing, if that is known.
+	// AddNewest adds the times of some topics' newest messages to a result of TopicSizes. It may be nil.
+	AddNewest func(context.Context, *pipeline.View, []image.Topic, api.LeaderSizes)
+	// BrokerSizes measures all replicas of the brokers that this process is responsible for. It may be nil.
+	BrokerSizes func(context.Context, *pipeline.View) map[kafka.NodeID]*api.TopicSize
+	// TopicSettings asks a broker for the settings that a topic overrides. Both the function and its result may be nil.
+	TopicSettings func(context.Context, image.Topic) map[string]string
+	// PartitionSizes is like TopicSizes, for some partitions. It may be nil. problem says why some are missing, if that is known.
 	PartitionSizes func(context.Context, *pipeline.View, []lag.Partition) (_ map[lag.Partition]int64, problem string)
 	// Disks returns a recent reading of a broker's log directories. Both the function and its result may be nil.
 	Disks func(context.Context, kafka.NodeID) *readings.Disks
@@ -164,6 +170,7 @@ type Server struct {
 	simulations   carry[simulation]
 	topicListings carry[topicListing]
 	sortedTopics  carry[sortedTopics]
+	riskSurveys   riskSurveys
 }
 
 // maxRequests limits concurrent /v1 requests, because each may hold a response of maxPageBytes. Requests from peers
@@ -238,6 +245,7 @@ func (s *Server) handlers() map[string]http.Handler {
 	v1("/v1/diagnosis", s.fromFreshest(s.diagnosis))
 	v1("/v1/lag", s.lagHistory)
 	v1("/v1/evidence", serialized(s.evidence))
+	v1("/v1/risks", s.fromFreshest(serialized(s.risks)))
 	v1("/v1/report", serialized(s.report))
 	v1("/v1/summaries", s.summaries)
 	v1("/v1/timeline", serialized(s.timeline))

@@ -52,9 +52,12 @@ func (s *Server) findStatus(r *http.Request) *api.Status {
 		out.Missing[i].Covered = !roles.Needed(out.Missing[i].Broker)
 	}
 	byBroker := func(a, b peer) int { return cmp.Compare(a.broker, b.broker) }
+	var riskFacts []*api.RiskFacts
 	for _, p := range sorting.Collect(maps.Keys(parts), byBroker) {
+		riskFacts = append(riskFacts, parts[p].RiskFacts)
 		addPeerStatus(out, p, parts[p], roles)
 	}
+	s.addRiskCount(r, v, out, riskFacts)
 	out.NotCurrent = roles.relevant(out.NotCurrent)
 	if !isLocal(r) {
 		if out.Attention != nil {
@@ -158,20 +161,4 @@ func call(f func() string) string {
 		return ""
 	}
 	return f()
-}
-
-// brokers serves /v1/brokers.
-func (s *Server) brokers(w http.ResponseWriter, r *http.Request) error {
-	v := viewOf(r)
-	if err := s.requireMetadata(v); err != nil {
-		return err
-	}
-	out := convert.BrokerList(v.Image)
-	if r.URL.Query().Get("detail") == "true" {
-		now := s.o.Now().UnixMilli()
-		convert.AddBrokerDetail(out, v.Image, v.Readings.Snapshot(now), now)
-	}
-	out.NotCurrent = convert.MetadataNotCurrent(v, s.o.Now())
-	writeJSON(w, http.StatusOK, out)
-	return nil
 }

@@ -3,6 +3,7 @@ package web
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/kraftside/kraftside/image"
@@ -30,6 +31,18 @@ func (s *Server) ownSizes(r *http.Request, v *pipeline.View, topics []image.Topi
 	ctx, cancel := context.WithTimeout(r.Context(), patience)
 	defer cancel()
 	return s.o.TopicSizes(ctx, v, topics)
+}
+
+// ownMeasures adds to ownSizes the newest messages of the topics in which this process has seen no write.
+func (s *Server) ownMeasures(r *http.Request, v *pipeline.View, topics []image.Topic, patience time.Duration) api.LeaderSizes {
+	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	defer cancel()
+	sizes := s.ownSizes(r, v, topics, patience)
+	if sizes != nil && s.o.AddNewest != nil {
+		isWritten := func(t image.Topic) bool { return v.Traffic.Of(t.Name()).WrittenAt != 0 }
+		s.o.AddNewest(ctx, v, slices.DeleteFunc(slices.Clone(topics), isWritten), sizes)
+	}
+	return sizes
 }
 
 func wantsProducers(r *http.Request) bool { return r.URL.Query().Get("producers") == "true" }

@@ -70,6 +70,11 @@ func (s *Server) topic(w http.ResponseWriter, r *http.Request) error {
 	}
 	users, traffic := s.usersOf(r, v, []image.Topic{t}), s.trafficOf(r, v, []image.Topic{t}, wantsMeasures(r))
 	out := withUsers(convert.NewTopics(v), t, users, traffic[0])
+	if !v.Image.Provenance().Polled() {
+		out.Settings = convert.TopicSettings(v.Image, name)
+	} else if wantsMeasures(r) && s.o.TopicSettings != nil {
+		out.Settings = s.o.TopicSettings(r.Context(), t)
+	}
 	if wantsProducers(r) {
 		out.Producers = s.producersOf(r, v, t, users.Batches)
 	}
@@ -81,7 +86,7 @@ func withUsers(describe *convert.Topics, t image.Topic, users *api.SubscriptionL
 	out := describe.Topic(t, users.Topics[t.Name()])
 	out.OffsetsOnlyGroups, out.Traffic = users.OffsetsOnly[t.Name()], traffic
 	if users.Sizes != nil {
-		out.Size = convert.TopicSize(users.Sizes, t)
+		out.Size, out.NewestMessage = convert.TopicSize(users.Sizes, t), convert.NewestMessage(users.Sizes, t)
 	}
 	return out
 }
@@ -161,7 +166,7 @@ func (s *Server) usersOf(r *http.Request, v *pipeline.View, topics []image.Topic
 	if wantsMeasures(r) && s.o.TopicSizes != nil {
 		q.Set("measure", "true")
 		q.Set("match", r.URL.Query().Get("match"))
-		all.Sizes, own.Sizes = make(api.LeaderSizes), s.ownSizes(r, v, topics, sizesPatience)
+		all.Sizes, own.Sizes = make(api.LeaderSizes), s.ownMeasures(r, v, topics, sizesPatience)
 	}
 	if wantsProducers(r) && first == last {
 		q.Set("producers", "true")
@@ -236,7 +241,7 @@ func (s *Server) subscriptions(w http.ResponseWriter, r *http.Request) error {
 	if wantsMeasures(r) {
 		isWanted := func(name string) bool { return first <= name && name <= last && matches(name) }
 		topics, _ := pageOfTopics(v.Image.Topics(), page{limit: maxLimit}, isWanted)
-		own.Sizes = s.ownSizes(r, v, topics, peerSizesPatience)
+		own.Sizes = s.ownMeasures(r, v, topics, peerSizesPatience)
 	}
 	if wantsProducers(r) {
 		own.Batches = s.ownBatches(r, v, first, peerBatchesPatience)

@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
@@ -34,6 +35,7 @@ type whatifDetails struct {
 	Checks          []api.SafetyCheck
 	Copying         *api.Copying
 	EmptyPartitions map[string]int
+	PlanBacklogs    *api.PlanBacklogs
 }
 
 // simulation is a plan together with its effect on the partitions, which scans all of them several times.
@@ -68,13 +70,22 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	out, err := s.predict(r, q, p, body)
+	if err == nil {
+		writeJSON(w, http.StatusOK, out)
+	}
+	return err
+}
+
+// predict returns one page of the prediction for an encoded list of changes. q holds the parameters from which p was parsed.
+func (s *Server) predict(r *http.Request, q url.Values, p page, body []byte) (*api.Whatif[json.RawMessage], error) {
 	v := viewOf(r)
 	if err := s.requireMetadata(v); err != nil {
-		return err
+		return nil, err
 	}
 	changes, err := decodeChanges(body)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	m := v.Image
 	simulated, inputs := s.simulations.take(), planInputs{string(body), m.Features(), m.Cluster(), m.Topics(), m.Configs(), v.BrokerConfigs}
@@ -82,11 +93,11 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	if !isCarried {
 		simulated = simulation{inputs: inputs}
 		if simulated.plan, err = s.newPlan(v, changes); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	plan := simulated.plan
-	asked := s.peers.forward(r, v, peerRequest{path: r.URL.EscapedPath(), query: q, body: body, bytes: p.bytes})
+	asked := s.peers.forward(r, v, peerRequest{path: "/v1/whatif", query: q, body: body, bytes: p.bytes})
 	own, err := ownGroups(v, p, func(g *pipeline.Group) (any, api.ReadAt) {
 		prediction, concerned := plan.Predict(whatif.Group{Group: g.Group, Partition: g.Partition, Answer: g.Answer})
 		if !concerned {
@@ -96,10 +107,10 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 		return one, one.ReadAt
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	own.Completeness = convert.Completeness(v, s.o.Now())
-	own.Missing = append(own.Missing, s.hiddenByACLs(v)...)
+	own.Missing = append(own.Missing, s.hiddenByACLs(v, "the plan affects")...)
 	if !isCarried {
 		simulated.harm = convert.Harm(v, plan)
 	}
@@ -144,24 +155,24 @@ func (s *Server) whatif(w http.ResponseWriter, r *http.Request) error {
 	switch own := details[v.NodeID]; {
 	case p.hasAfter:
 	case isLocal(r):
-		out.Checks, out.Copying, out.EmptyPartitions = own.Checks, own.Copying, own.EmptyPartitions
+		out.Checks, out.Copying, out.EmptyPartitions, out.PlanBacklogs = own.Checks, own.Copying, own.EmptyPartitions, own.PlanBacklogs
 	default:
 		facts := safety.Facts{
 			Changes: changes, Harm: harm, Completeness: page.Completeness, Deleted: deleted, Examined: examined,
-			MovedCoordinators: safety.MovedCoordinators(plan, changes),
+			MovedCoordinators: safety.MovedCoordinators(plan, changes), Shortenings: plan.Shortenings(),
 		}
+		mergeBacklogs(&facts, details, roles)
 		s.mergeFacts(r, v, &facts, details, roles.Cluster.Broker)
 		out.Safety, out.Copying = safety.Decide(&facts), facts.Copying
 	}
 	if out.Next != "" || isLocal(r) { // a peer's last page need not be the client's
 		s.simulations.keep(simulated)
 	}
-	writeJSON(w, http.StatusOK, out)
-	return nil
+	return &out, nil
 }
 
-// hiddenByACLs returns an entry for Completeness.Missing if the cluster may hide topics or groups, which a plan can harm too.
-func (s *Server) hiddenByACLs(v *pipeline.View) []api.Missing {
+// hiddenByACLs returns an entry for Completeness.Missing if the cluster may hide topics or groups. which is a relative clause about them.
+func (s *Server) hiddenByACLs(v *pipeline.View, which string) []api.Missing {
 	var hidden []string
 	if v.Metadata.TopicsHidden { // a sidecar that polls only as a fallback has no access level
 		hidden = []string{"topics"}
@@ -176,7 +187,7 @@ func (s *Server) hiddenByACLs(v *pipeline.View) []api.Missing {
 	}
 	return []api.Missing{{
 		Broker: kafka.NoNode, Hidden: true,
-		Error: "ACLs may hide " + humanize.And(hidden) + " that the plan affects; grant kraftside DESCRIBE on all of them",
+		Error: "ACLs may hide " + humanize.And(hidden) + " that " + which + "; grant kraftside DESCRIBE on all of them",
 	}}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/answer/convert"
+	"github.com/kraftside/kraftside/internal/answer/merge"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/whatif"
@@ -34,6 +35,10 @@ func (s *Server) measurePlan(r *http.Request, v *pipeline.View, plan *whatif.Pla
 	hasCurrentLeaders := v.Freshness(s.o.Now()).Metadata() == pipeline.Current
 	if deleted := existingTopics(v.Image, own.DeletedTopics); deleted != nil && s.o.EmptyPartitions != nil && hasCurrentLeaders {
 		own.EmptyPartitions = s.o.EmptyPartitions(ctx, v, deleted)
+	}
+	shortenings := plan.Shortenings()
+	if own.PlanBacklogs = s.topicUsers(v).Backlogs(shortenings, changes, s.o.Now().UnixMilli()); own.PlanBacklogs != nil {
+		own.PlanBacklogs.Sizes = s.ownSizes(r, v, limitedBySize(v.Image, shortenings), patience)
 	}
 	own.Checks = s.checkCluster(v, plan, changes)
 	if safety.DependsOnGroups(changes) {
@@ -150,4 +155,31 @@ func (s *Server) mergeFacts(r *http.Request, v *pipeline.View, f *safety.Facts, 
 		}
 		f.Checked = append(f.Checked, deleted.Check()...)
 	}
+}
+
+func limitedBySize(m *image.MetadataImage, shortenings []whatif.Shortening) (all []image.Topic) {
+	for _, s := range shortenings {
+		if topic, exists := m.Topics().ByName(s.Topic); exists && s.Bytes >= 0 {
+			all = append(all, topic)
+		}
+	}
+	return all
+}
+
+// mergeBacklogs adds the sidecars' backlogs to f, and the sizes of the topics of which every partition was measured.
+func mergeBacklogs(f *safety.Facts, details map[kafka.NodeID]*whatifDetails, roles *outcome) {
+	f.Sizes = make(api.LeaderSizes)
+	for _, broker := range slices.Sorted(maps.Keys(details)) {
+		part := details[broker].PlanBacklogs
+		if part == nil {
+			continue
+		}
+		if merge.LeaderSizes(f.Sizes, part.Sizes); !roles.Superseded(broker) {
+			f.Backlogs, f.HasMoreBacklogs = append(f.Backlogs, part.Backlogs...), f.HasMoreBacklogs || part.Truncated
+		}
+	}
+	maps.DeleteFunc(f.Sizes, func(name string, size api.LeaderSize) bool {
+		topic, exists := roles.fanOut.view.Image.Topics().ByName(name)
+		return !exists || size.Partitions != topic.NumPartitions()
+	})
 }

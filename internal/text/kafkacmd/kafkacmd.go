@@ -1,5 +1,5 @@
-// Package kafkacmd builds the invocations of Kafka's command-line tools that kraftside prints. TestPrintedCommands in test/live/e2e runs
-// each of them on real Kafka.
+// Package kafkacmd builds the invocations of Kafka's command-line tools that kraftside prints. TestPrintedCommands in test/live/e2e and
+// TestRisks in test/live/safety run them on real Kafka.
 package kafkacmd
 
 import (
@@ -133,20 +133,28 @@ func SetConfig(name, value string, of ...Entity) Command {
 			c.StrimziResource = cmp.Or(c.StrimziResource, map[string]string{"topics": "KafkaTopic", "users": "KafkaUser"}[e.Type])
 		}
 	}
+	c.args += " " + alteration(name, value)
+	return c
+}
+
+func alteration(name, value string) string {
 	switch {
 	case value == "":
-		c.args += " " + option("delete-config", name)
+		return option("delete-config", name)
 	case strings.Contains(value, ","):
-		c.args += " " + option("add-config", name+"=["+value+"]")
-	default:
-		c.args += " " + option("add-config", name+"="+value)
+		return option("add-config", name+"=["+value+"]")
 	}
-	return c
+	return option("add-config", name+"="+value)
 }
 
 // DeleteTopicConfigs removes configs from several topics. The tool fails for a topic that lacks one of them.
 func DeleteTopicConfigs(names, topics []string) Command {
-	c := SetConfig(strings.Join(names, ","), "", Entity{"topics", &topics[0]})
+	return SetTopicConfig(strings.Join(names, ","), "", topics)
+}
+
+// SetTopicConfig is like SetConfig, for one or more topics.
+func SetTopicConfig(name, value string, topics []string) Command {
+	c := SetConfig(name, value, Entity{"topics", &topics[0]})
 	if len(topics) == 1 {
 		return c
 	}
@@ -155,8 +163,25 @@ func DeleteTopicConfigs(names, topics []string) Command {
 		c.prepare += " " + humanize.ShellWord(topic)
 	}
 	c.prepare += "; do "
-	c.args = `--alter --entity-type topics --entity-name="$topic" ` + option("delete-config", strings.Join(names, ",")) + "; done"
+	c.args = `--alter --entity-type topics --entity-name="$topic" ` + alteration(name, value) + "; done"
 	return c
+}
+
+// Reassign starts the reassignment in a file.
+func Reassign(file string) Command { return reassignmentTool(file, "--execute") }
+
+// VerifyReassignment shows the progress of the reassignment in a file. By default, the tool would remove all brokers' throttles.
+func VerifyReassignment(file string) Command {
+	return reassignmentTool(file, "--verify --preserve-throttles")
+}
+
+func reassignmentTool(file, action string) Command {
+	return Command{tool: "kafka-reassign-partitions.sh", args: option("reassignment-json-file", file) + " " + action}
+}
+
+// ElectPreferredLeaders gives every partition its preferred leader.
+func ElectPreferredLeaders() Command {
+	return Command{tool: "kafka-leader-election.sh", configFlag: "admin.config", args: "--election-type preferred --all-topic-partitions"}
 }
 
 // DescribeProducers lists a partition's producers, with the start of their open transactions.

@@ -43,7 +43,7 @@ func (c *Cluster) Check(simulated *whatif.Plan, changes []whatif.Change) []api.S
 	all := slices.Concat(
 		c.roll(p), c.newPartitions(p), lostMessages(simulated, p), c.keys(p), c.voters(p),
 		c.assumptions(simulated, p), controllerRelease(simulated), lastCopies(simulated, p), c.stranded(simulated, p),
-		c.problems(simulated, p), directoryMoves(c.Image, p), c.alreadyDown(p))
+		c.problems(simulated, p), directoryMoves(c.Image, p), c.alreadyDown(p), c.settings(simulated, p))
 	if !c.IsCurrent {
 		all = append(all, outdated)
 	}
@@ -53,7 +53,10 @@ func (c *Cluster) Check(simulated *whatif.Plan, changes []whatif.Change) []api.S
 // stopped returns the brokers that the plan stops, or all of them for an upgrade.
 func (p plan) stopped(m *image.MetadataImage) (ids []kafka.NodeID) {
 	for b := range m.Cluster().Brokers() {
-		if p.rolls() || slices.ContainsFunc(p, func(c whatif.Change) bool { return stopsBroker(c) && *c.Broker == b.ID }) {
+		stops := func(c whatif.Change) bool {
+			return stopsBroker(c) && *c.Broker == b.ID || c.Kind == whatif.FailRack && b.Rack != nil && *b.Rack == *c.Rack
+		}
+		if p.rolls() || slices.ContainsFunc(p, stops) {
 			ids = append(ids, b.ID)
 		}
 	}

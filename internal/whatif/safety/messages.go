@@ -10,7 +10,7 @@ import (
 // This file checks that no election or unregistration loses messages. deletion.go covers deleted topics.
 
 func lostMessages(simulated *whatif.Plan, p plan) (all []check) {
-	if !p.changesReplicas() {
+	if !p.changesReplicas() && !p.has(whatif.SetConfig) {
 		return nil
 	}
 	for _, l := range simulated.MessageLosses() {

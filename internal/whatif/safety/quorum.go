@@ -33,6 +33,10 @@ func (c *Cluster) voters(p plan) []check {
 		return []check{unknown(quorum, "the voters of the controller quorum are not known, and a broker may be one of them", describeQuorum)}
 	}
 	all := c.retiredVoters(p)
+	if p.has(whatif.FailRack) && slices.ContainsFunc(c.Quorum.Voters, func(v health.Voter) bool { return !v.Combined }) {
+		all = append(all, unknown(quorum, "the metadata does not show the racks of dedicated controllers",
+			"confirm that a majority of the controllers runs outside that rack"))
+	}
 	if voter, isNeeded := c.neededFencedVoter(p); isNeeded {
 		all = append(all, unknown(quorum, fmt.Sprintf("the quorum's majority depends on controller %d, whose broker is down. That process may be "+
 			"exiting", voter), fmt.Sprintf("wait until broker %d is running", voter)))

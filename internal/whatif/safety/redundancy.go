@@ -57,11 +57,19 @@ func lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 // leave no redundancy.
 func (f *Facts) durability() (all []check) {
 	for i := range f.DurabilityLosses {
-		if l := &f.DurabilityLosses[i]; l.Kind == string(whatif.ReplicasBelowMinISR) {
-			all = append(all, unsafe(redundancy, describeLoss(l), "keep more replicas, or first lower min.insync.replicas"))
+		l := &f.DurabilityLosses[i]
+		if advice := unacceptableLosses[whatif.DurabilityKind(l.Kind)]; advice != "" {
+			all = append(all, unsafe(redundancy, describeLoss(l), advice))
 		}
 	}
 	return all
+}
+
+// unacceptableLosses holds the advice for each kind of loss that is unsafe. The others are costs.
+var unacceptableLosses = map[whatif.DurabilityKind]string{
+	whatif.ReplicasBelowMinISR: "keep more replicas, or first lower min.insync.replicas",
+	whatif.NoSpare:             "keep min.insync.replicas below the replication factor",
+	whatif.ElectsUncleanly:     "to recover one offline partition, use kafka-leader-election.sh --election-type unclean instead",
 }
 
 func describeLoss(l *api.DurabilityLoss) string {

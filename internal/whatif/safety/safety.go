@@ -36,12 +36,13 @@ const (
 	problems     = "problems"
 	brokers      = "brokers"
 	data         = "data"
+	settings     = "settings"
 )
 
 // These orders decide which check gives the reason.
 var (
 	verdictOrder = []string{Unsafe, Unknown, Safe}
-	nameOrder    = []string{messages, quorum, availability, writes, applications, keys, completion, disks, redundancy, problems, brokers, data}
+	nameOrder    = []string{messages, quorum, availability, writes, applications, keys, completion, disks, redundancy, settings, problems, brokers, data}
 )
 
 type check = api.SafetyCheck
@@ -76,7 +77,7 @@ func (p plan) has(kinds ...whatif.Kind) bool {
 func (p plan) rolls() bool { return p.has(whatif.Upgrade, whatif.Downgrade) }
 
 func (p plan) stopsBrokers() bool {
-	return p.rolls() || p.has(whatif.RestartBroker, whatif.Rack, whatif.UnregisterBroker)
+	return p.rolls() || p.has(whatif.RestartBroker, whatif.Rack, whatif.UnregisterBroker, whatif.FailRack)
 }
 
 func (p plan) changesReplicas() bool { return p.stopsBrokers() || p.has(whatif.Reassign) }
@@ -84,7 +85,7 @@ func (p plan) changesReplicas() bool { return p.stopsBrokers() || p.has(whatif.R
 // atStake returns the invariants that a plan can violate.
 func (p plan) atStake() []string {
 	all := []string{availability}
-	if p.changesReplicas() || p.has(whatif.DeleteTopic) {
+	if p.changesReplicas() || p.has(whatif.DeleteTopic, whatif.SetConfig, whatif.ResetOffsets) {
 		all = append(all, messages)
 	}
 	if p.has(whatif.AddPartitions) {
@@ -94,6 +95,13 @@ func (p plan) atStake() []string {
 		all = append(all, quorum)
 	}
 	return all
+}
+
+// changesRetention reports whether a plan changes how long, or which, messages are kept.
+func (p plan) changesRetention() bool {
+	return slices.ContainsFunc(p, func(c whatif.Change) bool {
+		return c.Kind == whatif.SetConfig && c.IsModeled() && c.Name != whatif.MinISRSetting && c.Name != whatif.UncleanSetting
+	})
 }
 
 func stopsBroker(c whatif.Change) bool {
@@ -110,7 +118,7 @@ func StopsBrokers(changes []whatif.Change) bool { return plan(changes).stopsBrok
 
 // NeedsMeasurements reports whether a verdict depends on lag, traffic or sizes.
 func NeedsMeasurements(changes []whatif.Change) bool {
-	return plan(changes).has(whatif.Reassign, whatif.DeleteTopic)
+	return plan(changes).has(whatif.Reassign, whatif.DeleteTopic, whatif.ResetOffsets) || plan(changes).changesRetention()
 }
 
 // Facts is everything on which a verdict rests.
@@ -123,13 +131,20 @@ type Facts struct {
 	Copying  *api.Copying
 	// MovedCoordinators is as in api.Whatif.
 	MovedCoordinators []int32
+	// Shortenings is the result of whatif.Plan.Shortenings. The next fields merge the instances' api.PlanBacklogs.
+	Shortenings     []whatif.Shortening
+	Backlogs        []api.Backlog
+	HasMoreBacklogs bool
+	Sizes           api.LeaderSizes
 	// Checked holds the results of Cluster.Check, DeletedTopic.Check and Stopped, which only a server can compute.
 	Checked []api.SafetyCheck
 }
 
 // Decide returns the verdict.
 func Decide(f *Facts) *api.Safety {
-	all := slices.Concat(f.unconsumed(), f.Checked, f.outages(), f.assumedVoters(), f.durability(), f.space(), gaps(f.Changes, &f.Completeness))
+	ofBacklogs, mostLost := f.lostBacklogs()
+	all := slices.Concat(f.unconsumed(), ofBacklogs, f.Checked, f.outages(), f.assumedVoters(), f.durability(), f.space(),
+		gaps(DependsOnGroups(f.Changes), &f.Completeness))
 	isUnchecked := func(name string) bool {
 		return !slices.ContainsFunc(all, func(c check) bool { return c.Name == name || c.Name == data })
 	}
@@ -138,8 +153,15 @@ func Decide(f *Facts) *api.Safety {
 	} else if DependsOnGroups(f.Changes) {
 		all = append(all, safe(applications, "no Kafka Streams application shuts down"))
 	}
-	s := &api.Safety{Reason: f.reassurance(), Limits: f.limits(), Costs: f.costs()}
+	s := &api.Safety{Reason: f.reassurance(), Limits: f.limits(), Costs: f.costs(), MaxLostMessages: mostLost}
 	conclude(s, all)
+	return s
+}
+
+// Impossible returns the verdict on a plan that could not be simulated.
+func Impossible(why error) *api.Safety {
+	s := new(api.Safety)
+	conclude(s, []check{unsafe(data, "the change is not possible: "+humanize.Escape(why.Error()), "")})
 	return s
 }
 
@@ -162,7 +184,7 @@ func AmendForFiles(s *api.Safety, changes []whatif.Change, has *api.Completeness
 	if plan(changes).has(whatif.AddPartitions) {
 		s.Limits = append(s.Limits, "They do not show whether server.properties makes topics compacted by default.")
 	}
-	conclude(s, slices.Concat(s.Checks, gaps(changes, has)))
+	conclude(s, slices.Concat(s.Checks, gaps(DependsOnGroups(changes), has)))
 }
 
 // Prefer returns the more telling of two servers' verdicts, each of which may be nil. A server that says safe has seen all that it needs,
@@ -244,8 +266,7 @@ func (f *Facts) reassurance() string {
 var outdated = unknown(data, "the cluster metadata that kraftside has is not current", "run kraftside status to see why")
 
 // gaps reports the missing data that a verdict needs. A restart harms the same partitions whichever groups exist.
-func gaps(changes []whatif.Change, has *api.Completeness) (all []check) {
-	needsGroups := DependsOnGroups(changes)
+func gaps(needsGroups bool, has *api.Completeness) (all []check) {
 	for _, m := range has.Missing {
 		if m.Hidden && (needsGroups || strings.Contains(m.Error, "topics")) {
 			all = append(all, unknown(data, humanize.Escape(m.Error), ""))
@@ -269,6 +290,11 @@ func (f *Facts) limits() (all []string) {
 	add(p.has(whatif.DeleteTopic), "Consumers without a group, and producers that write rarely, are not visible.")
 	add(p.has(whatif.AddPartitions), "Many keys move to another partition, which can break their order. A consumer with "+
 		"auto.offset.reset=latest can skip the first messages of a new partition.")
+	add(len(f.Shortenings) > 0, "Consumers without a group, or that read a topic again from its start, are not visible. Counts omit the "+
+		"messages that are written from now on.")
+	add(p.changesRetention() && len(f.Shortenings) == 0, "It is not checked whether the disks have room for a longer retention.")
+	add(p.has(whatif.ResetOffsets), "It is not checked whether the application tolerates duplicates. Counts omit the messages that are "+
+		"written from now on.")
 	add(f.Copying != nil && !f.Copying.IsThrottled, "It is not checked whether copying without a throttle slows the clients.")
 	add(f.PolledMetadata != nil, "A DENY ACL can hide a topic from polling.")
 	return all
@@ -276,13 +302,14 @@ func (f *Facts) limits() (all []string) {
 
 func (f *Facts) costs() (all []string) {
 	for i := range f.DurabilityLosses {
-		if l := &f.DurabilityLosses[i]; l.Kind != string(whatif.ReplicasBelowMinISR) {
+		if l := &f.DurabilityLosses[i]; unacceptableLosses[whatif.DurabilityKind(l.Kind)] == "" {
 			all = append(all, humanize.Sentence(describeLoss(l)))
 		}
 	}
 	if f.Copying != nil {
 		all = append(all, describeCopying(f.Copying))
 	}
+	all = append(all, f.repeats()...)
 	groups := 0
 	for _, e := range f.Examined {
 		if slices.Contains(f.MovedCoordinators, e.OffsetsPartition) {

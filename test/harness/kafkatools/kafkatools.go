@@ -18,15 +18,17 @@ import (
 
 // scriptClasses maps Kafka's scripts to the classes that they run, relative to org.apache.kafka.tools.
 var scriptClasses = map[string]string{
-	"kafka-acls.sh":             "AclCommand",
-	"kafka-configs.sh":          "ConfigCommand",
-	"kafka-console-consumer.sh": "consumer.ConsoleConsumer",
-	"kafka-consumer-groups.sh":  "consumer.group.ConsumerGroupCommand",
-	"kafka-features.sh":         "FeatureCommand",
-	"kafka-share-groups.sh":     "consumer.group.ShareGroupCommand",
-	"kafka-streams-groups.sh":   "streams.StreamsGroupCommand",
-	"kafka-topics.sh":           "TopicCommand",
-	"kafka-transactions.sh":     "TransactionsCommand",
+	"kafka-acls.sh":                "AclCommand",
+	"kafka-configs.sh":             "ConfigCommand",
+	"kafka-console-consumer.sh":    "consumer.ConsoleConsumer",
+	"kafka-consumer-groups.sh":     "consumer.group.ConsumerGroupCommand",
+	"kafka-features.sh":            "FeatureCommand",
+	"kafka-leader-election.sh":     "LeaderElectionCommand",
+	"kafka-reassign-partitions.sh": "reassign.ReassignPartitionsCommand",
+	"kafka-share-groups.sh":        "consumer.group.ShareGroupCommand",
+	"kafka-streams-groups.sh":      "streams.StreamsGroupCommand",
+	"kafka-topics.sh":              "TopicCommand",
+	"kafka-transactions.sh":        "TransactionsCommand",
 }
 
 // Shell runs command lines in a POSIX shell that has stand-ins for Kafka's scripts on its PATH. A stand-in saves its arguments, and

@@ -71,7 +71,7 @@ var pure = []string{
 	"internal/requests/refusal",
 	"internal/text/humanize", "internal/text/kafkacmd", "internal/text/manualurl", "internal/text/namepattern",
 	"internal/text/nearest", "internal/text/secrets", "internal/text/shortanswer", "internal/text/wording",
-	"internal/whatif", "internal/whatif/safety",
+	"internal/whatif", "internal/whatif/risks", "internal/whatif/safety",
 }
 
 // libraries lists third-party modules that are restricted to a few directories. Tests may import any of them.

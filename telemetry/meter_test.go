@@ -21,6 +21,7 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/require"
 
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/platform/supervisor"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -101,7 +102,9 @@ func families(t *testing.T, m *Meter) map[string]*dto.MetricFamily {
 func allFamilies(t *testing.T, cluster string) map[string]*dto.MetricFamily {
 	m, _ := newMeter(t, func(o *Options) { o.ClusterName = cluster })
 	count(m)
-	all := families(t, troubleMeter(t, cluster))
+	trouble := troubleMeter(t, cluster)
+	trouble.o.Risks = func(*pipeline.View, *diagnose.Checker) map[string]int { return nil }
+	all := families(t, trouble)
 	for _, series := range []LagSeries{nativeSeries(100), exporterSeries(100)} {
 		streaming := threeBrokersMeter(t, kafka.NoNode, series, map[string]int{"a": 1})
 		streaming.o.ClusterName = cluster

@@ -164,6 +164,7 @@ func (b *builder) failRack(c *Change) error {
 			continue
 		}
 		if racks = append(racks, *broker.Rack); *broker.Rack == *c.Rack {
+			b.plan.failed[broker.ID] = true
 			if err := b.stop(broker); err != nil {
 				return err
 			}

@@ -55,6 +55,8 @@ type Plan struct {
 	planned     []Change
 	assumptions []Assumption
 	reassigned  map[TopicPartition]bool
+	// failed holds the brokers that the plan stops with their rack.
+	failed map[nodeID]bool
 	// completionRules is never empty.
 	completionRules  []completionRule
 	dependsOnRelease bool
@@ -142,6 +144,7 @@ func (c Cluster) plan(changes []Change, isWorstCase bool) (*Plan, error) {
 
 		cluster:         c,
 		planned:         changes,
+		failed:          make(map[nodeID]bool),
 		reassigned:      make(map[TopicPartition]bool),
 		completionRules: completionRules(c.Image.Cluster()),
 		lost:            make(map[messageLossKey][]TopicPartition),
@@ -183,7 +186,8 @@ type builder struct {
 	// isWorstCase is set if no assumption holds.
 	isWorstCase bool
 	// throttled holds the partitions that the plan reassigns under its own throttle, which stays until it is removed.
-	throttled map[TopicPartition]bool
+	throttled   map[TopicPartition]bool
+	resetGroups []string
 }
 
 func (b *builder) image() *image.MetadataImage { return b.plan.End() }

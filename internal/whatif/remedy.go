@@ -35,7 +35,7 @@ func (w *outageTracker) remedy(l loss, image int, before, after *image.Partition
 	}
 	var behind []nodeID // out-of-sync replicas that could rejoin the ISR
 	for _, id := range without(without(without(after.Replicas, after.AddingReplicas), before.Isr), after.Isr) {
-		if _, registered := w.plan.images[image].Cluster().Broker(id); registered {
+		if _, registered := w.plan.images[image].Cluster().Broker(id); registered && !w.plan.failed[id] {
 			behind = append(behind, id)
 		}
 	}

@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -52,6 +53,10 @@ func (b *builder) resetOffsets(c *Change) error {
 	if c.Group == "" {
 		return invalid("the change must specify a group")
 	}
+	if slices.Contains(b.resetGroups, c.Group) {
+		return invalid("a plan can reset the offsets of a group only once")
+	}
+	b.resetGroups = append(b.resetGroups, c.Group)
 	if _, err := ParseResetTarget(c.To); err != nil || c.Topic == "" && c.Partition == nil {
 		return err
 	}

@@ -53,7 +53,6 @@ var (
 	modeledBrokerSettings = map[string]valueRule{
 		MinISRSetting: integerFrom(1, 32), UncleanSetting: booleanRule,
 		"log.cleanup.policy": policyRule, "log.retention.ms": integerFrom(-1, 64), "log.retention.bytes": integerFrom(-1, 64),
-		"log.retention.minutes": integerFrom(-1, 32), "log.retention.hours": integerFrom(-1, 32),
 	}
 )
 
@@ -172,26 +171,35 @@ type Shortening struct {
 	Topic string
 	// Ms and Bytes are the new limits. Each is -1 unless it is tighter than before.
 	Ms, Bytes int64
-	// Compacts is set if compaction begins, and Deletes if retention begins to apply. WasCompacted describes the topic before the plan.
-	Compacts, Deletes, WasCompacted bool
+	// Compacts is set if compaction begins, and Deletes if retention begins to apply.
+	Compacts, Deletes bool
+	// These describe the topic before the plan.
+	WasCompacted, IsTiered bool
 }
 
-// Shortenings returns the topics that keep fewer messages after the plan, sorted by name. Any replica may lead, so the tightest
-// settings of a topic's brokers count.
+// Shortenings returns the topics that keep fewer messages after some step of the plan, sorted by name. A later step does not bring
+// messages back. Any replica may lead, so the tightest settings of a topic's brokers count.
 func (p *Plan) Shortenings() (all []Shortening) {
 	before := brokerconfig.Configs{Log: p.Start().Configs(), Told: p.configs.Told}
-	for _, topic := range p.Reconfigured() {
-		unchanged := Shortening{Topic: topic.Name(), Ms: -1, Bytes: -1}
-		s, wasCompacted := unchanged, false
-		for _, id := range brokersOf(topic) {
-			was, is := before.Retention(s.Topic, id), p.configs.Retention(s.Topic, id)
-			s.Ms, s.Bytes = tightest(s.Ms, was.Ms, is.Ms), tightest(s.Bytes, was.Bytes, is.Bytes)
-			s.Compacts = s.Compacts || is.Compact && !was.Compact
-			s.Deletes = s.Deletes || p.configs.Deletes(s.Topic, id) && !before.Deletes(s.Topic, id)
-			wasCompacted = wasCompacted || was.Compact
+	var later []brokerconfig.Configs
+	for i := range p.steps {
+		if p.steps[i].reconfigured != nil {
+			later = append(later, brokerconfig.Configs{Log: p.images[i+1].Configs(), Told: p.configs.Told})
 		}
-		if s != unchanged {
-			s.WasCompacted = wasCompacted
+	}
+	for _, topic := range p.Reconfigured() {
+		s := Shortening{Topic: topic.Name(), Ms: -1, Bytes: -1}
+		for _, id := range brokersOf(topic) {
+			was := before.Retention(s.Topic, id)
+			s.WasCompacted, s.IsTiered = s.WasCompacted || was.Compact, was.Tiered
+			for _, configs := range later {
+				is := configs.Retention(s.Topic, id)
+				s.Ms, s.Bytes = tightest(s.Ms, was.Ms, is.Ms), tightest(s.Bytes, was.Bytes, is.Bytes)
+				s.Compacts = s.Compacts || is.Compact && !was.Compact
+				s.Deletes = s.Deletes || configs.Deletes(s.Topic, id) && !before.Deletes(s.Topic, id)
+			}
+		}
+		if s.Ms >= 0 || s.Bytes >= 0 || s.Compacts || s.Deletes {
 			all = append(all, s)
 		}
 	}

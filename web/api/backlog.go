@@ -27,8 +27,10 @@ type Backlog struct {
 	PauseMs int64 `json:"pauseMs"`
 	// MostMessages is the highest lag of one partition.
 	MostMessages int64 `json:"mostMessages"`
-	// WriteRate is the highest rate of one partition, in messages per second.
-	WriteRate float64 `json:"writeRate"`
+	// LagShare is the highest ratio of a partition's lag to the offsets in its log.
+	LagShare float64 `json:"lagShare"`
+	// WriteShare is the same for the messages that a partition receives per second.
+	WriteShare float64 `json:"writeShare"`
 	// LogMessages is the number of offsets in the measured partitions.
 	LogMessages int64 `json:"logMessages"`
 	// Reset is present if the entry is about an offset reset.

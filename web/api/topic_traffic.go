@@ -28,6 +28,8 @@ type TopicSize struct {
 type NewestMessage struct {
 	// At is its timestamp, which its producer may have set, or null if the logs have no message.
 	At *Time `json:"at"`
+	// RetentionMs is present if the logs have no message, and the topic has a retention.ms. The last write is at least that old.
+	RetentionMs *int64 `json:"retentionMs,omitempty"`
 }
 
 // LeaderSize is the part of a topic's size that some of its leaders have reported.

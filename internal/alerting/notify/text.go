@@ -58,4 +58,21 @@ func (a *Alert) Word(date shortanswer.Dating) {
 		others = ""
 		omitBeyond(shortanswer.Essential)
 	}
+	if a.Words() > MaxWords {
+		parts = withFirstReason(parts)
+		omitBeyond(shortanswer.Essential)
+	}
+}
+
+// withFirstReason drops what follows the cause, or the statement that none is proven: the leading row of the evidence.
+func withFirstReason(parts shortanswer.Parts) (kept shortanswer.Parts) {
+	hasReason := false
+	for _, p := range parts {
+		isReason := p.Role == shortanswer.Why
+		if !isReason || !hasReason {
+			kept = append(kept, p)
+		}
+		hasReason = hasReason || isReason
+	}
+	return kept
 }

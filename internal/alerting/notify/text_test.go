@@ -37,6 +37,18 @@ func TestWordKeepsTheCauseAndNeverSplitsAStep(t *testing.T) {
 	}
 }
 
+func TestWordOmitsTheLeadingRowLast(t *testing.T) {
+	const row = "max.connections of broker 1 was changed."
+	for words, want := range map[int]string{40: shortanswer.NotProven + " " + row, 48: shortanswer.NotProven} {
+		a := worded(words, func(why *shortanswer.Parts) {
+			why.Add(shortanswer.Why, shortanswer.Essential, shortanswer.NotProven)
+			why.Add(shortanswer.Why, shortanswer.Essential, row)
+		})
+		assert.Equal(t, want, a.Evidence)
+		assert.LessOrEqual(t, a.Words(), MaxWords)
+	}
+}
+
 func TestWordOmitsTheLeastImportantPartsFirst(t *testing.T) {
 	var got []string
 	for words := 1; words < MaxWords; words++ {

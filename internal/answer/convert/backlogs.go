@@ -34,13 +34,14 @@ func (u *TopicUsers) Backlogs(shortenings []whatif.Shortening, changes []whatif.
 		}
 		for _, name := range u.candidateTopics(g, shortenings) {
 			topic, exists := u.view.Image.Topics().ByName(name)
+			reset := slices.IndexFunc(resets, func(c whatif.Change) bool { return c.Group == g.ID && cmp.Or(c.Topic, name) == name })
 			if exists && isShortened[name] {
-				all = append(all, u.backlog(g, topic, nil, now))
-			}
-			for i, c := range resets {
-				if exists && c.Group == g.ID && cmp.Or(c.Topic, name) == name {
-					all = append(all, u.backlog(g, topic, &resets[i], now))
+				if all = append(all, u.backlog(g, topic, nil, now)); reset >= 0 {
+					all[len(all)-1].Problem = "the plan also resets its offsets"
 				}
+			}
+			if exists && reset >= 0 {
+				all = append(all, u.backlog(g, topic, &resets[reset], now))
 			}
 		}
 	}
@@ -86,11 +87,12 @@ func (u *TopicUsers) backlog(g *pipeline.Group, topic image.Topic, reset *whatif
 		if most == lag.None || b.MaxAgeMs == lag.None {
 			b.MaxAgeMs = lag.None
 		} else {
-			b.MaxAgeMs = max(b.MaxAgeMs, most)
+			b.MaxAgeMs = max(b.MaxAgeMs, most, p.Backdated)
 		}
 		b.IsAdvancing = b.IsAdvancing && p.Note != lag.Unsubscribed && (p.State == lag.KeepsUp || p.State == lag.CatchingUp)
-		b.MostMessages, b.WriteRate = max(b.MostMessages, p.Messages), max(b.WriteRate, p.WriteRate)
-		b.LogMessages += max(0, p.End-max(0, p.Start))
+		inLog := max(1, p.End-max(0, p.Start))
+		b.MostMessages, b.LogMessages = max(b.MostMessages, p.Messages), b.LogMessages+inLog
+		b.LagShare, b.WriteShare = max(b.LagShare, float64(p.Messages)/float64(inLog)), max(b.WriteShare, p.WriteRate/float64(inLog))
 		if reset != nil {
 			safety.AddReset(b.Reset, reset, p, now)
 		}

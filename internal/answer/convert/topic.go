@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog/record"
 	"github.com/kraftside/kraftside/pipeline"
@@ -23,6 +24,9 @@ type Topics struct {
 func NewTopics(v *pipeline.View) *Topics {
 	return &Topics{view: v, racks: topichash.RacksOf(v.Image.Cluster()), hasher: topichash.NewHasher()}
 }
+
+// Configs returns the settings of the view.
+func (t *Topics) Configs() brokerconfig.Configs { return t.view.Configs() }
 
 // Topic describes a topic in the view's image. groups holds the IDs of the subscribing groups.
 func (t *Topics) Topic(topic image.Topic, groups []string) *api.Topic {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 
 	"github.com/kraftside/kraftside/image"
+	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
+	"github.com/kraftside/kraftside/internal/whatif/safety"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
@@ -43,13 +45,16 @@ func TopicSize(s api.LeaderSizes, topic image.Topic) *api.TopicSize {
 }
 
 // NewestMessage returns nil unless all of a topic's partitions were dated.
-func NewestMessage(s api.LeaderSizes, topic image.Topic) *api.NewestMessage {
+func NewestMessage(configs brokerconfig.Configs, s api.LeaderSizes, topic image.Topic) *api.NewestMessage {
 	sum := s[topic.Name()]
 	switch {
 	case sum.DatedPartitions != topic.NumPartitions():
 		return nil
-	case sum.Newest <= 0:
-		return new(api.NewestMessage)
+	case sum.Newest > 0:
+		return &api.NewestMessage{At: new(api.Time(sum.Newest))}
 	}
-	return &api.NewestMessage{At: new(api.Time(sum.Newest))}
+	if retention := safety.RetentionOf(configs, topic).Ms; retention >= 0 {
+		return &api.NewestMessage{RetentionMs: &retention}
+	}
+	return new(api.NewestMessage)
 }

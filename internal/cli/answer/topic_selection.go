@@ -52,11 +52,18 @@ func UnusedTopics(all []api.Topic, period time.Duration, now time.Time) (unused 
 		topic := &all[i]
 		switch age, isDated := lastWriteAge(topic, now); {
 		case len(topic.Groups)+len(topic.OffsetsOnlyGroups) > 0, strings.HasPrefix(topic.Name, "__"):
-		case !isDated:
+		case !isDated, mayHaveExpired(topic, period):
 			undated++
 		case age >= period.Milliseconds():
 			unused = append(unused, *topic)
 		}
 	}
 	return unused, undated
+}
+
+// mayHaveExpired reports whether a topic is empty, but retention may have deleted messages from the given period.
+func mayHaveExpired(topic *api.Topic, period time.Duration) bool {
+	newest, seen := topic.NewestMessage, topic.Traffic
+	wasSilent := seen.IsKnown() && *seen.LastWriteMinAgeMs >= period.Milliseconds()
+	return newest != nil && newest.RetentionMs != nil && *newest.RetentionMs < period.Milliseconds() && !wasSilent
 }

@@ -86,7 +86,7 @@ func withUsers(describe *convert.Topics, t image.Topic, users *api.SubscriptionL
 	out := describe.Topic(t, users.Topics[t.Name()])
 	out.OffsetsOnlyGroups, out.Traffic = users.OffsetsOnly[t.Name()], traffic
 	if users.Sizes != nil {
-		out.Size, out.NewestMessage = convert.TopicSize(users.Sizes, t), convert.NewestMessage(users.Sizes, t)
+		out.Size, out.NewestMessage = convert.TopicSize(users.Sizes, t), convert.NewestMessage(describe.Configs(), users.Sizes, t)
 	}
 	return out
 }

@@ -92,6 +92,10 @@ func controller(level int) []string {
 	return []string{fmt.Sprintf(`RegisterControllerRecord {"controllerId":3000,"features":[{"name":"metadata.version","maxSupportedVersion":%d}]}`, level)}
 }
 
+func setting(name, value string) string {
+	return fmt.Sprintf(`[{"kind":"setConfig","topic":"orders","name":%q,"value":%q}]`, name, value)
+}
+
 func reassigning(replicas, throttle string) string {
 	return `[{"kind":"reassign","throttle":` + throttle + `,"plan":{"partitions":[{"topic":"orders","partition":0,"replicas":[` + replicas + `]}]}}]`
 }
@@ -299,6 +303,26 @@ func TestSafety(t *testing.T) {
 		},
 		"a move to two replicas": {plan: reassigning("1,2", "0"), verdict: "safe", reason: "less durable", cost: "orders-0"},
 		"a move to one replica":  {plan: reassigning("1", "0"), minISR: "1", verdict: "unsafe", check: "redundancy"},
+
+		"a higher min.insync.replicas":  {plan: setting("min.insync.replicas", "3"), verdict: "unsafe", check: "redundancy"},
+		"one above the ISR":             {plan: setting("min.insync.replicas", "3"), isr: "1,2", verdict: "unsafe", check: "availability"},
+		"a lower min.insync.replicas":   {plan: setting("min.insync.replicas", "1"), isr: "1", verdict: "safe", cost: "single copy"},
+		"unclean elections":             {plan: setting("unclean.leader.election.enable", "true"), verdict: "unsafe", check: "redundancy"},
+		"a setting that is not modeled": {plan: setting("segment.ms", "5"), verdict: "unknown", check: "settings"},
+		"a retention without a group":   {plan: setting("retention.ms", "5"), verdict: "unknown", check: "messages"},
+		"no retention limit":            {plan: setting("retention.ms", "-1"), verdict: "safe"},
+		"a reset of an unknown group":   {plan: `[{"kind":"resetOffsets","group":"none","to":"latest"}]`, verdict: "unknown", check: "messages"},
+		"a purge that is undone": {
+			plan: strings.TrimSuffix(setting("retention.ms", "5"), "]") + "," + setting("retention.ms", "-1")[1:], verdict: "unknown", check: "messages",
+		},
+		"retention for a compacted topic": {
+			plan: setting("cleanup.policy", "delete"), verdict: "unsafe", check: "messages", reason: "holds state",
+			records: []string{topicConfig("orders", "cleanup.policy", "compact"), topicConfig("orders", "retention.ms", "5")},
+		},
+		"unclean elections while offline": {
+			plan: setting("unclean.leader.election.enable", "true"), verdict: "unsafe", check: "messages", reason: "will be lost",
+			records: append(slices.Clone(offline), `BrokerRegistrationChangeRecord {"brokerId":2,"brokerEpoch":1,"fenced":-1}`),
+		},
 
 		"new partitions": {plan: grow, verdict: "safe"},
 		"new partitions of a compacted topic": {

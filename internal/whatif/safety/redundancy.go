@@ -6,6 +6,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/whatif"
+	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -33,6 +34,7 @@ func lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 			lacksReplica := len(now.Isr) < len(now.Replicas)-len(now.AddingReplicas)
 			final.Partition(number, &last)
 			switch {
+			case p.has(whatif.FailRack) && last.Leader == kafka.NoNode: // the outages have it
 			case len(now.Isr) > 1 && len(last.Isr) == 1, len(now.Replicas)-len(now.RemovingReplicas) > 1 && len(last.Replicas) == 1:
 				addPartition(&permanently, topic.Name(), number)
 			case len(now.Isr) < 2:

@@ -71,12 +71,13 @@ func backlogAtRisk(s whatif.Shortening, b *api.Backlog, topicBytes int64) (_ che
 		waiting = "unconsumed messages of " + group + " in " + topic
 	}
 	// capacity is the number of messages of average size that retention.bytes leaves a partition.
-	capacity, isSized := 0.0, topicBytes > 0 && b.LogMessages > 0
+	capacity, isSized := 0.0, topicBytes > 0 && b.LogMessages > 0 && !s.IsTiered
 	if isSized {
 		capacity = float64(s.Bytes) * float64(b.LogMessages) / float64(topicBytes)
 	}
 	pause := max(b.PauseMs, routinePause)
-	backlogAfter := func(ms int64) float64 { return float64(b.MostMessages) + b.WriteRate*float64(ms)/1000 }
+	// Only the topic's size is known, and one partition may have nearly all of it.
+	mostBytesAfter := func(ms int64) float64 { return (b.LagShare + b.WriteShare*float64(ms)/1000) * float64(topicBytes) }
 	byTime, bySize := "a retention of "+humanize.Millis(s.Ms), "a retention of "+humanize.Size(s.Bytes)+" per partition"
 	switch hasBacklog := *b.Messages > 0; {
 	case s.Ms >= 0 && hasBacklog && b.AgeMs >= s.Ms:
@@ -96,12 +97,12 @@ func backlogAtRisk(s whatif.Shortening, b *api.Backlog, topicBytes int64) (_ che
 	case s.Ms >= 0 && !b.IsAdvancing && s.Ms-b.MaxAgeMs < repairTime:
 		return unknown(messages, fmt.Sprintf("%s is not keeping up with %s. With %s, it can lose messages in %s",
 			group, topic, byTime, humanize.Seconds(max(0, s.Ms-b.MaxAgeMs))), catchUp), true
-	case s.Bytes >= 0 && !b.IsAdvancing && backlogAfter(repairTime) >= capacity:
+	case s.Bytes >= 0 && !b.IsAdvancing && mostBytesAfter(repairTime) >= float64(s.Bytes):
 		return unknown(messages, fmt.Sprintf("%s is not keeping up with %s. With %s, it can lose messages within a day", group, topic, bySize), catchUp), true
 	case IsNearRetention(max(pause, b.MaxAgeMs), s.Ms):
 		return unknown(messages, fmt.Sprintf("messages in %s can wait %s for %s, which is too close to %s",
 			topic, humanize.Seconds(max(pause, b.MaxAgeMs)), group, byTime), "choose a longer retention"), true
-	case s.Bytes >= 0 && 2*backlogAfter(pause) >= capacity:
+	case s.Bytes >= 0 && 2*mostBytesAfter(pause) >= float64(s.Bytes):
 		return unknown(messages, fmt.Sprintf("%s may not hold what %s receives while %s pauses for %s", bySize, topic, group, humanize.Seconds(pause)),
 			"choose a higher limit"), true
 	}
@@ -140,7 +141,8 @@ func (f *Facts) lostBacklogs() (all []check, most *int64) {
 	if f.HasMoreBacklogs {
 		doubts = append(doubts, unknown(data, "the change affects too many groups to check them all", "check it for fewer topics"))
 	}
-	sum, isBounded, listed := int64(0), doubts == nil, make(map[string]int)
+	isJudged := !slices.ContainsFunc(f.Checked, func(c check) bool { return c.Name == settings })
+	sum, isBounded, listed := int64(0), doubts == nil && isJudged, make(map[string]int)
 	for _, l := range losses {
 		if isBounded = isBounded && l.most != nil; isBounded {
 			sum += *l.most

@@ -290,8 +290,8 @@ func (f *Facts) limits() (all []string) {
 	add(p.has(whatif.DeleteTopic), "Consumers without a group, and producers that write rarely, are not visible.")
 	add(p.has(whatif.AddPartitions), "Many keys move to another partition, which can break their order. A consumer with "+
 		"auto.offset.reset=latest can skip the first messages of a new partition.")
-	add(len(f.Shortenings) > 0, "Consumers without a group, or that read a topic again from its start, are not visible. Counts omit the "+
-		"messages that are written from now on.")
+	add(len(f.Shortenings) > 0, "Consumers without a group, or that read a topic again from its start, are not visible. Old timestamps "+
+		"are noticed only while a group is behind. Counts omit the messages that are written from now on.")
 	add(p.changesRetention() && len(f.Shortenings) == 0, "It is not checked whether the disks have room for a longer retention.")
 	add(p.has(whatif.ResetOffsets), "It is not checked whether the application tolerates duplicates. Counts omit the messages that are "+
 		"written from now on.")

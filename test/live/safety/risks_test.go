@@ -103,7 +103,7 @@ func (c *cluster) runJob(group, topic string) {
 	w := c.newWorker(kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.UnknownTopicRetries(-1))
 	defer w.stop()
 	c.must(w.ProduceSync(c.ctx(), &kgo.Record{Topic: topic}).FirstErr())
-	c.must(w.PollFetches(c.ctx()).Err())
+	await.True(c.t, group+" receives a message", func() bool { return w.PollFetches(c.ctx()).NumRecords() > 0 })
 	c.must(w.CommitUncommittedOffsets(c.ctx()))
 }
 

@@ -77,6 +77,24 @@ export interface Attention {
   onsets?: Array<Cohort>;
 }
 
+export interface Backlog {
+  topic: string;
+  group: string;
+  subscribes: boolean;
+  messages: number | null;
+  problem?: string;
+  members: number;
+  isAdvancing: boolean;
+  ageMs: number;
+  maxAgeMs: number;
+  pauseMs: number;
+  mostMessages: number;
+  lagShare: number;
+  writeShare: number;
+  logMessages: number;
+  reset?: ResetEffect;
+}
+
 export interface Baseline {
   since: string;
   pattern: string;
@@ -105,6 +123,7 @@ export interface Broker {
   broker: number;
   rack: string | null;
   fenced: boolean;
+  size?: TopicSize;
   detail?: BrokerDetail;
 }
 
@@ -136,6 +155,11 @@ export interface BrokerOutage {
   broker: number;
   from: string;
   until: string | null;
+}
+
+export interface BrokerSettings {
+  broker: number;
+  values: Record<string, string>;
 }
 
 export interface Bumps {
@@ -190,6 +214,9 @@ export interface Change {
   partition?: number;
   from?: string;
   to?: string;
+  group?: string;
+  name?: string;
+  value?: string;
   plan?: unknown;
   throttle?: number;
 }
@@ -802,6 +829,14 @@ export interface LaneRebalance {
   setOffBy?: Array<ChangeID>;
 }
 
+export interface LeaderSize {
+  bytes: number;
+  partitions: number;
+  datedPartitions?: number;
+  newest?: number;
+  problem?: string;
+}
+
 export interface Loading {
   broker: number | null;
   partition: number;
@@ -824,6 +859,13 @@ export interface LogEvent {
   host?: string;
   operation?: string;
   line: string;
+}
+
+export interface LongPause {
+  group: string;
+  topic: string;
+  pauseMs: number;
+  retentionMs: number;
 }
 
 export interface Member {
@@ -917,6 +959,11 @@ export interface NamedPartition {
   recovery?: string;
 }
 
+export interface NewestMessage {
+  at: string | null;
+  retentionMs?: number;
+}
+
 export interface NotCurrent {
   what: string;
   do: string;
@@ -974,6 +1021,8 @@ export interface OneTopic {
   offsetsOnlyGroups?: Array<string>;
   traffic?: TopicTraffic;
   size?: TopicSize;
+  newestMessage?: NewestMessage;
+  settings?: Record<string, string>;
   producers?: TopicProducers;
   changedAt: ChangedAt | null;
   missing: Array<Missing>;
@@ -1092,6 +1141,12 @@ export interface PeerStatus {
   answers: Array<number>;
   loading: Array<number>;
   counts: Counts;
+}
+
+export interface PlanBacklogs {
+  backlogs: Array<Backlog>;
+  truncated?: boolean;
+  sizes?: Record<string, LeaderSize>;
 }
 
 export interface PodReference {
@@ -1306,12 +1361,25 @@ export interface Report {
   polledMetadata?: Polled;
 }
 
+export interface ResetEffect {
+  skipped: number;
+  repeated: number;
+  isBound?: boolean;
+}
+
+export interface RiskFacts {
+  pauses?: Array<LongPause>;
+  expiringGroups?: Array<string>;
+  settings?: Array<BrokerSettings>;
+}
+
 export interface Safety {
   verdict: string;
   reason: string;
   checks: Array<SafetyCheck>;
   limits?: Array<string>;
   costs?: Array<string>;
+  maxLostMessages?: number;
 }
 
 export interface SafetyCheck {
@@ -1389,6 +1457,8 @@ export interface Status {
   busiest: Array<BusyGroup>;
   findings?: Array<Finding>;
   attention?: Attention;
+  risks?: number;
+  riskFacts?: RiskFacts;
   ignoredGroups?: Array<string>;
   ignoreRules?: Array<IgnoreRule>;
   lag?: LagStatus;
@@ -1548,6 +1618,8 @@ export interface Topic {
   offsetsOnlyGroups?: Array<string>;
   traffic?: TopicTraffic;
   size?: TopicSize;
+  newestMessage?: NewestMessage;
+  settings?: Record<string, string>;
   producers?: TopicProducers;
   changedAt: ChangedAt | null;
 }
@@ -1656,6 +1728,7 @@ export interface Whatif {
   copying?: Copying;
   checks?: Array<SafetyCheck>;
   emptyPartitions?: Record<string, number>;
+  planBacklogs?: PlanBacklogs;
   outages: Array<Outage>;
   durabilityLosses?: Array<DurabilityLoss>;
   assumed?: string;

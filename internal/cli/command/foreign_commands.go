@@ -42,7 +42,7 @@ var objectHints = []wordHint{
 	{"group consumer consumergroup cg lag offset member", toListGroups},
 	{"topic partition", toListTopics},
 	{"broker node cluster metadata quorum controller feature health info api-version overview isr urp replica",
-		"for the cluster's health, run kraftside status; to diagnose a broker, run kraftside explain --broker ID"},
+		"for the cluster's health, run kraftside status or kraftside brokers; to diagnose a broker, run kraftside explain --broker ID"},
 	{"dir logdir log-dir kafka-log-dir kafka-log-dirs.sh disk storage", "to diagnose a broker and its disks, run kraftside explain --broker ID"},
 	{"acl config quota user", "kraftside shows how ACLs, configs, quotas and credentials changed; run kraftside history"},
 	{"event log timeline change audit tail", "for a timeline of changes, rebalances and incidents, run kraftside history"},

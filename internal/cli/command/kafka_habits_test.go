@@ -40,10 +40,10 @@ func TestKafkaHabits(t *testing.T) {
 
 func TestHintsForOtherTools(t *testing.T) {
 	for line, want := range map[string]string{
-		"lag": "kraftside groups", "describe": "kraftside groups [GROUP]", "brokers": "explain --broker ID", "ls": "kraftside topics",
+		"lag": "kraftside groups", "describe": "kraftside groups [GROUP]", "nodes": "kraftside brokers", "ls": "kraftside topics",
 		"describe topic orders": "topics TOPIC", "get consumer-groups": "explain GROUP", "cluster health": "kraftside status",
 		"kafka-consumer-groups.sh --list": "kraftside groups", "kafka-dump-log.sh": "kraftside dump", "topic create x": "never writes",
-		"group seek billing": "reset offsets", "rollout restart sts/kafka": "--restart-broker", "consume orders": "neither consumes",
+		"group seek billing": "whatif --reset-offsets", "rollout restart sts/kafka": "--restart-broker", "consume orders": "neither consumes",
 		"get events": "kraftside history", "stauts": "did you mean status?", "incident list": "did you mean incidents?",
 		"billing": "explain GROUP", "groups describe billing": "groups has no subcommands", "explain broker 2": "explain --broker ID",
 

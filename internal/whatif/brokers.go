@@ -163,7 +163,8 @@ func (b *builder) failRack(c *Change) error {
 		if broker.Rack == nil {
 			continue
 		}
-		if racks = append(racks, *broker.Rack); *broker.Rack == *c.Rack {
+		racks = append(racks, *broker.Rack)
+		if *broker.Rack == *c.Rack {
 			b.plan.failed[broker.ID] = true
 			if err := b.stop(broker); err != nil {
 				return err

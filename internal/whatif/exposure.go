@@ -126,7 +126,8 @@ func (p *Prober) setShape(replicas []nodeID) {
 		if p.isRegistered(id) {
 			firstInRack = slices.IndexFunc(replicas, func(other nodeID) bool { return p.sharesRack(id, other) })
 		}
-		if p.shape = append(p.shape, byte(firstInRack), byte(min(minISR, len(replicas)))); !isKnown {
+		p.shape = append(p.shape, byte(firstInRack), byte(min(minISR, len(replicas))))
+		if !isKnown {
 			p.shape[len(p.shape)-1] = 0
 		}
 	}

@@ -208,7 +208,8 @@ func (p *Plan) Shortenings() (all []Shortening) {
 
 // tightest returns a new limit if it is tighter than both the old one and the tightest so far. -1 means no limit.
 func tightest(soFar, was, is int64) int64 {
-	if is >= 0 && (was < 0 || is < was) && (soFar < 0 || is < soFar) {
+	isLowered := is >= 0 && (was < 0 || is < was)
+	if isLowered && (soFar < 0 || is < soFar) {
 		return is
 	}
 	return soFar

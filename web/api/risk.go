@@ -98,7 +98,7 @@ type LongPause struct {
 	RetentionMs int64 `json:"retentionMs"`
 }
 
-// BrokerSettings holds those of a broker's settings that should be the same on all brokers.
+// BrokerSettings holds a broker's settings that should be the same on all brokers.
 type BrokerSettings struct {
 	// Broker is the broker ID.
 	Broker kafka.NodeID `json:"broker"`

@@ -36,7 +36,8 @@ func (u *TopicUsers) Backlogs(shortenings []whatif.Shortening, changes []whatif.
 			topic, exists := u.view.Image.Topics().ByName(name)
 			reset := slices.IndexFunc(resets, func(c whatif.Change) bool { return c.Group == g.ID && cmp.Or(c.Topic, name) == name })
 			if exists && isShortened[name] {
-				if all = append(all, u.backlog(g, topic, nil, now)); reset >= 0 {
+				all = append(all, u.backlog(g, topic, nil, now))
+				if reset >= 0 {
 					all[len(all)-1].Problem = "the plan also resets its offsets"
 				}
 			}

@@ -28,7 +28,8 @@ func (p *problem) about() subject.ID { return SubjectOf(&p.EvidenceProblem) }
 // explains reports whether another problem is only an effect of p.
 func (p *problem) explains(effect *problem) bool {
 	overlaps := (p.End == 0 || p.End >= effect.Since) && (effect.End == 0 || effect.End >= p.Since)
-	return effect.explainedBy != nil && p.Subject != nil && effect.explainedBy.Subject == *p.Subject && p.explainedBy == nil && overlaps
+	isNamedAsCause := effect.explainedBy != nil && p.Subject != nil && effect.explainedBy.Subject == *p.Subject
+	return isNamedAsCause && p.explainedBy == nil && overlaps
 }
 
 // problems returns the problems of the subject, and counts those that are not known by name.

@@ -64,7 +64,8 @@ func (e *Evidence) Finish(unread []string, clock humanize.Clock) {
 func (e *Explanation) ApplicationRows(clock humanize.Clock) (rows []api.EvidenceRow) {
 	add := func(kind, text string, score int, quotes ...string) {
 		row := evidence.State(kind, text, text, score).EvidenceRow
-		if row.UntrustedText = quotes; text != "" {
+		row.UntrustedText = quotes
+		if text != "" {
 			rows = append(rows, row)
 		}
 	}

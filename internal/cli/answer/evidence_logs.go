@@ -19,7 +19,8 @@ import (
 // nameNodes names the logs of Kafka's servers by their IDs, and returns when the last log ends.
 func nameNodes(digests []*logdigest.Digest) (end int64) {
 	for _, d := range digests {
-		if end = max(end, d.Covered.Last); d.Node != kafka.NoNode {
+		end = max(end, d.Covered.Last)
+		if d.Node != kafka.NoNode {
 			d.Name = fmt.Sprint("node ", d.Node)
 		}
 	}

@@ -36,7 +36,8 @@ var shortenings = []func(a, short *api.Answer){
 	func(a, short *api.Answer) { a.Where = short.Where },
 	func(a, _ *api.Answer) { a.Rebalance = nil },
 	func(a, short *api.Answer) {
-		if a.Owners = nil; !strings.HasPrefix(a.Why, shortanswer.NotProven) || strings.HasPrefix(short.Why, shortanswer.NotProven) {
+		a.Owners = nil
+		if !strings.HasPrefix(a.Why, shortanswer.NotProven) || strings.HasPrefix(short.Why, shortanswer.NotProven) {
 			a.Why = short.Why // unless it would bring back the suspects that a quote has replaced
 		}
 	},

@@ -125,7 +125,8 @@ func (f *evidenceFlags) query(c *cobra.Command, out *display.Output, a *openSour
 		return nil, err
 	}
 	which := f.past(a.now(out))
-	if which.Subject, which.Incident = id, f.incident; id.IsGroup() {
+	which.Subject, which.Incident = id, f.incident
+	if id.IsGroup() {
 		which.Group = new(a.groupID(ctx, id.Name))
 	}
 	e, err := a.Evidence(ctx, which, a.now(out).In(cmp.Or(out.Clock.Zone, time.UTC)))

@@ -67,7 +67,8 @@ func addFiles(
 	a.unreadLogs = append(a.unreadLogs, result.Unread()...)
 	e.AddLogs(result.Digests(), withText)
 	e.AddNotes(result.Notes(flag + "-zone"))
-	e.NoteFiles(result.Digests(), map[string]string{"--broker-log": evidencedoc.BrokerLogs, "--client-log": evidencedoc.ApplicationLogs}[flag])
+	sources := map[string]string{"--broker-log": evidencedoc.BrokerLogs, "--client-log": evidencedoc.ApplicationLogs}
+	e.NoteFiles(result.Digests(), sources[flag])
 	return nil
 }
 

@@ -64,7 +64,8 @@ func (p *planFlags) completeResets(clock humanize.Clock) error {
 		if c.Kind != whatif.ResetOffsets {
 			continue
 		}
-		if hasReset, c.Topic = true, topic; hasNumber {
+		hasReset, c.Topic = true, topic
+		if hasNumber {
 			c.Partition = new(int32(partition))
 		}
 		if _, invalid := whatif.ParseResetTarget(c.To); invalid != nil {

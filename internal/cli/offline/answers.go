@@ -73,7 +73,8 @@ func (f *Files) Risks(ctx context.Context) (*api.RiskList, error) {
 	if err != nil {
 		return nil, err
 	}
-	if list.Missing = nil; len(f.missing) > 0 || f.view.NumGroups() == 0 {
+	list.Missing = nil
+	if len(f.missing) > 0 || f.view.NumGroups() == 0 {
 		list.NotChecked = append(list.NotChecked, "The files may lack some groups.")
 	}
 	return list, nil

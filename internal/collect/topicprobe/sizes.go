@@ -148,7 +148,8 @@ func (s *Sizer) BrokerSizes(ctx context.Context, v *pipeline.View) map[kafka.Nod
 	all := make(map[kafka.NodeID]*api.TopicSize)
 	for _, one := range s.measure(ctx, v, held, (*leader).measure) {
 		sum := cmp.Or(all[one.broker], new(api.TopicSize))
-		if all[one.broker] = sum; one.bytes < 0 {
+		all[one.broker] = sum
+		if one.bytes < 0 {
 			sum.IsBound, sum.Problem = true, cmp.Or(sum.Problem, one.problem, "some replicas were not reported")
 		} else {
 			sum.Bytes = new(one.bytes + *cmp.Or(sum.Bytes, new(int64)))

@@ -110,7 +110,10 @@ func TestPartitionsPerBrokerAreLimited(t *testing.T) {
 	l := leader{reader: b, turn: make(chan struct{}, 1)}
 	replicas := []replica{{Topic: "a"}, {Topic: "b"}}
 	for range 2 {
-		want := []size{{replicas[0].Partition, 100, ""}, {replicas[1].Partition, -1, errTooManySizes.Error()}}
+		want := []size{
+			{Partition: replicas[0].Partition, bytes: 100},
+			{Partition: replicas[1].Partition, bytes: -1, problem: errTooManySizes.Error()},
+		}
 		require.Equal(t, want, l.measure(t.Context(), replicas, 1))
 	}
 	require.Equal(t, 1, b.partitions)

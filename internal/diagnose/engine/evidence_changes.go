@@ -107,7 +107,8 @@ func (s *Shared) changeRows(q *Inquest) (rows []evidence.Row) {
 // describeNoChange says that the history has no change of the inquest's topics, if it is complete since before the onset.
 func (s *Shared) describeNoChange(q *Inquest) string {
 	from := max(q.Period.From, s.HistorySince)
-	if s.NoMetadata || s.PolledMetadata || s.OutdatedMetadata || q.Onset-from < minute || !s.KnowsChanges(from) {
+	readsCurrentLog := !s.NoMetadata && !s.PolledMetadata && !s.OutdatedMetadata
+	if !readsCurrentLog || q.Onset-from < minute || !s.KnowsChanges(from) {
 		return ""
 	}
 	return "No setting or ACL of the affected topics has changed since " + Roughly(measure.Exact(q.Onset-from)) + " before the onset."
@@ -134,7 +135,8 @@ func (q *Inquest) changeRow(c scoredChange, match evidence.Match, others int) ev
 	}
 	change := &c.entry.Changes[c.index]
 	isJudged := change.Acl != nil && q.Differential != nil // the inquiry has evaluated the ACLs, and reports any loss of access itself
-	return row.LeadingIf(isDated && !isJudged && weightOf(change) == evidence.Unusual && match == evidence.Named && evidence.Coincides(c.at, q.Onset))
+	standsOut := weightOf(change) == evidence.Unusual && match == evidence.Named
+	return row.LeadingIf(isDated && !isJudged && standsOut && evidence.Coincides(c.at, q.Onset))
 }
 
 // weightOf is low for the changes that a restart or an outage of a server causes, and for new topics.

@@ -70,7 +70,8 @@ func (q *Inquest) lastingLogRows(id kafka.NodeID, name string, log readings.Log)
 			return
 		}
 		row := evidence.Event(evidence.Log, since, name+clause, name+" logged that "+clause, q.Score(evidence.Unusual, match, since))
-		if row.Last = api.Time(last); exception != "" {
+		row.Last = api.Time(last)
+		if exception != "" {
 			row.UntrustedText = []string{humanize.Escape(exception)}
 		}
 		rows = append(rows, row)

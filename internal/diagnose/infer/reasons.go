@@ -146,7 +146,8 @@ func (q *Inquiry) addRows(all, named []Judgment) {
 		case j.Verdict == rootcause.RuledOut || j.Source == ClientLog: // the command line quotes that log itself
 		case j.Verdict == rootcause.Supported || j.Fit >= PointedTo:
 			row := evidence.State(evidence.Facts, j.Text, j.FullText(), evidence.FoundScore)
-			if isFirst := len(named) > 0 && named[0].Hypothesis == j.Hypothesis; isFirst && j.IsHint && j.Condition == "" && !j.isMomentary {
+			isFirst := len(named) > 0 && named[0].Hypothesis == j.Hypothesis
+			if isFirst && j.IsHint && j.Condition == "" && !j.isMomentary {
 				row.Lead = j.describeHint()
 			}
 			if j.Verdict != rootcause.Supported && j.Clause == "" {

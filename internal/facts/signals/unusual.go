@@ -46,7 +46,8 @@ func (b *Board) Unusual(now int64) (all []Unusual) {
 			if usual, isKnown := s.usual(); isKnown {
 				u.Usual = &usual
 			}
-			if u.Others = others; u.Since != 0 || isAboveOthers {
+			u.Others = others
+			if u.Since != 0 || isAboveOthers {
 				all = append(all, u)
 			}
 		}

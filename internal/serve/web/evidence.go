@@ -23,7 +23,7 @@ const (
 	evidencePeriod = 15 * 60_000
 	// maxDetailedGroups limits the groups whose rows are requested from their owners.
 	maxDetailedGroups = 6
-	// maxEvidenceIncidents limits the incidents from which those of a period are selected.
+	// maxEvidenceIncidents limits how many incidents are searched for a period.
 	maxEvidenceIncidents = 200
 )
 
@@ -57,7 +57,8 @@ func (s *Server) parseEvidenceQuery(r *http.Request, q url.Values, f *evidencedo
 	if err != nil {
 		return err
 	}
-	if f.Subject = id; !isSelected {
+	f.Subject = id
+	if !isSelected {
 		f.Subject = subject.OfCluster()
 	}
 	now := f.Clock.Now.UnixMilli()
@@ -132,7 +133,8 @@ func (s *Server) addCurrentState(r *http.Request, f *evidencedoc.Facts) (err err
 			return err
 		}
 		d := &api.SubjectDiagnosis{Subject: *subject.ToAPI(f.Subject), Diagnosis: *convert.Diagnosis(report)}
-		if f.Diagnosis = &d.Diagnosis; !f.IsPast {
+		f.Diagnosis = &d.Diagnosis
+		if !f.IsPast {
 			if err := s.addGroupProblems(r, f.Subject, d); err != nil {
 				return err
 			}

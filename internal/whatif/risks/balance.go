@@ -142,7 +142,7 @@ func (c *Cluster) data() []Risk {
 		brokers := slices.Sorted(maps.Keys(used))
 		most, least = slices.MaxFunc(brokers, byCount(used)), slices.MinFunc(brokers, byCount(used))
 		isBad = used[most]-used[least] >= minPercentGap
-		r.Summary = fmt.Sprintf("A disk of broker %d is %d%% full, and those of broker %d at most %d%%.", most, used[most], least, used[least])
+		r.Summary = fmt.Sprintf("A disk of broker %d is %d%% full, and broker %d's disks at most %d%%.", most, used[most], least, used[least])
 		r.FindFix = advising(fmt.Sprintf("Move large partitions from broker %d to broker %d. Find them with kraftside topics --sort size, "+
 			"and check the plan with kraftside whatif --reassign.", most, least))
 	}

@@ -167,7 +167,8 @@ func (c *Cluster) planMoves(placer *placer, topics []string) (plan repairPlan, f
 				blocksWrites = blocksWrites || configured > len(p.Isr)
 			}
 		}
-		if fixed = append(fixed, topicName); blocksWrites {
+		fixed = append(fixed, topicName)
+		if blocksWrites {
 			plan.lowered = append(plan.lowered, topicName)
 		}
 	}

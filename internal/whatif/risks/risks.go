@@ -42,7 +42,7 @@ type Cluster struct {
 	Readings readings.Snapshot
 	// Findings holds the findings about the cluster, including the informational ones.
 	Findings []diagnose.Finding
-	// Facts merges those of all instances.
+	// Facts merges what all instances have observed.
 	Facts api.RiskFacts
 	// Rules may be nil.
 	Rules *grouprules.List

@@ -54,7 +54,8 @@ func (c *Cluster) Check(simulated *whatif.Plan, changes []whatif.Change) []api.S
 func (p plan) stopped(m *image.MetadataImage) (ids []kafka.NodeID) {
 	for b := range m.Cluster().Brokers() {
 		stops := func(c whatif.Change) bool {
-			return stopsBroker(c) && *c.Broker == b.ID || c.Kind == whatif.FailRack && b.Rack != nil && *b.Rack == *c.Rack
+			failsItsRack := c.Kind == whatif.FailRack && b.Rack != nil && *b.Rack == *c.Rack
+			return failsItsRack || stopsBroker(c) && *c.Broker == b.ID
 		}
 		if p.rolls() || slices.ContainsFunc(p, stops) {
 			ids = append(ids, b.ID)

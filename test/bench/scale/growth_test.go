@@ -70,6 +70,9 @@ GET /v1/incidents?subjects=all&limit=1000
 GET /v1/incidents?group=group-000000
 GET /v1/timeline
 GET /v1/timeline?group=group-000000
+GET /v1/evidence
+GET /v1/evidence?group=group-000000
+GET /v1/risks
 GET /v1/report
 GET /v1/report?group=group-000000
 POST /v1/whatif?limit=1000 [{"kind":"restartBroker","broker":2}]
@@ -89,6 +92,9 @@ kraftside explain --all
 kraftside explain --cluster
 kraftside explain --broker 2
 kraftside explain --topic topic-000000
+kraftside evidence
+kraftside brokers
+kraftside risks
 kraftside incidents
 kraftside history
 kraftside history --group group-000000
@@ -104,6 +110,10 @@ kraftside diff FILES/__cluster_metadata-0@4 FILES/__cluster_metadata-0
 kraftside check FILES
 MCP status {}
 MCP explain {"group":"group-000000"}
+MCP evidence {}
+MCP brokers {}
+MCP risks {}
+MCP verify {}
 MCP incidents {}
 MCP report {}
 MCP history {}

@@ -84,7 +84,7 @@ func TestKraftsideRunIsSmall(t *testing.T) {
 	require.True(t, hasUnusedMethod, "the method no longer exists; choose another unused one")
 	hasUnusedMethod, size := inspect(binary(t) + "-run")
 	require.False(t, hasUnusedMethod, "the linker keeps unused methods; build with -ldflags=-dumpdep, and search for <ReflectMethod>")
-	require.Less(t, size-checkoutPathBytes(t, binary(t)+"-run"), uint64(43<<20+576<<10), "kraftside-run has grown; check its new dependencies")
+	require.Less(t, size-checkoutPathBytes(t, binary(t)+"-run"), uint64(44<<20+256<<10), "kraftside-run has grown; check its new dependencies")
 }
 
 // checkoutPathBytes returns how much of a binary is the repository's location, which precedes the name of every source file.

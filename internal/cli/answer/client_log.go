@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/logs/applog"
 	"github.com/kraftside/kraftside/internal/text/display"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -52,6 +53,7 @@ func (e *Explanation) leadWithQuote(clock humanize.Clock) {
 	fits := log.Lead != nil && log.Lead.FitsProblem || log.Lead == nil && len(log.Quotes) > 0 && (log.Quotes[0].IsLinked || log.Quotes[0].FitsProblem)
 	if f != nil && fits && describe.HasOnlySuspects(f) && f.ClientEvent == 0 {
 		e.Answer.Why = describe.ReasonWith(f, "", clock)
+		e.quoteReplacesSuspects = !describe.Parts(f).Has(shortanswer.NotProven)
 	}
 }
 

@@ -56,6 +56,9 @@ type Explanation struct {
 	HasOwnLog bool `json:"-"`
 	// Labels holds the labels that groups.rules gives the group.
 	Labels map[string]string `json:"labels,omitempty"`
+
+	// quoteReplacesSuspects keeps a shortened answer from bringing them back.
+	quoteReplacesSuspects bool
 }
 
 // SetGroup sets the group's current state, which may be nil. The rebalances must have been set.

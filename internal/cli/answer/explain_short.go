@@ -35,12 +35,7 @@ var shortenings = []func(a, short *api.Answer){
 	func(a, _ *api.Answer) { a.Also = a.Also[:min(len(a.Also), 1)] },
 	func(a, short *api.Answer) { a.Where = short.Where },
 	func(a, _ *api.Answer) { a.Rebalance = nil },
-	func(a, short *api.Answer) {
-		a.Owners = nil
-		if !strings.HasPrefix(a.Why, shortanswer.NotProven) || strings.HasPrefix(short.Why, shortanswer.NotProven) {
-			a.Why = short.Why // unless it would bring back the suspects that a quote has replaced
-		}
-	},
+	func(a, short *api.Answer) { a.Owners, a.Why = nil, short.Why },
 	func(a, _ *api.Answer) { a.LogNotes = a.LogNotes[max(0, len(a.LogNotes)-1):] },
 	func(a, _ *api.Answer) { a.Quote = a.Quote[:min(len(a.Quote), 1)] },
 	func(a, short *api.Answer) { a.NotChecked = short.NotChecked },
@@ -52,6 +47,9 @@ func (e *Explanation) short(t *display.Text) {
 	if e.Workload != nil {
 		names := e.Workload.Names()
 		short.Where, short.Why = names.Replace(short.Where), names.Replace(short.Why)
+	}
+	if e.quoteReplacesSuspects {
+		short.Why = a.Why
 	}
 	e.printAnswer(screen, &a)
 	for _, shorten := range shortenings {

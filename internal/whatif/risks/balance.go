@@ -11,7 +11,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // This file finds the brokers that carry far more than their share.
@@ -51,11 +50,10 @@ func (c *Cluster) leaders() []Risk {
 	if !isBad || !c.isSettled() || len(c.unaccepted(kind, []kafka.NodeID{most})) == 0 {
 		return nil
 	}
-	return []Risk{{FindFix: func() Fix { return c.balanceLeaders(brokers) }, Risk: api.Risk{
+	return []Risk{{FindFix: func() Fix { return c.balanceLeaders(brokers) },
 		Kind: kind, Count: 1, Brokers: []kafka.NodeID{most},
 		Summary: fmt.Sprintf("Broker %d leads %s, and broker %d leads %d.", most, humanize.Count(l.leaders[most], "partition"), least, l.leaders[least]),
-		Trigger: "The traffic grows.", Effect: fmt.Sprintf("Broker %d is overloaded first, and delays the clients of its partitions.", most),
-	}}}
+		Trigger: "The traffic grows.", Effect: fmt.Sprintf("Broker %d is overloaded first, and delays the clients of its partitions.", most)}}
 }
 
 func (c *Cluster) balanceLeaders(brokers []kafka.NodeID) Fix {
@@ -131,7 +129,7 @@ func (c *Cluster) unevenRack() (most, least kafka.NodeID, isBad bool) {
 }
 
 func (c *Cluster) data() []Risk {
-	r := Risk{Risk: api.Risk{Kind: "dataUnbalanced", Count: 1, Trigger: "The traffic or the data grows."}}
+	r := Risk{Kind: "dataUnbalanced", Count: 1, Trigger: "The traffic or the data grows."}
 	most, least, isBad := c.unevenRack()
 	if isBad {
 		counts := c.Layout.replicas

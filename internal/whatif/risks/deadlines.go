@@ -72,12 +72,10 @@ func (c *Cluster) disks() []Risk {
 		return nil
 	}
 	return []Risk{{
-		Risk: api.Risk{
-			Kind: kind, Count: len(brokers), Brokers: brokers, Trigger: "It keeps growing at that rate.",
-			Summary: fmt.Sprintf("At its recent rate, the disk of broker %d at %s is full in about %s.%s",
-				first.broker, first.what, c.timeUntil(first.at), also(first.broker, brokers)),
-			Effect: "The broker stops, or takes that directory offline.",
-		},
+		Kind: kind, Count: len(brokers), Brokers: brokers, Trigger: "It keeps growing at that rate.",
+		Summary: fmt.Sprintf("At its recent rate, the disk of broker %d at %s is full in about %s.%s",
+			first.broker, first.what, c.timeUntil(first.at), also(first.broker, brokers)),
+		Effect: "The broker stops, or takes that directory offline.",
 		FindFix: advising("Enlarge the volume, or shorten a retention. Find the large topics with kraftside topics --sort size, " +
 			"and check the change with kraftside whatif --set-config."),
 	}}
@@ -107,10 +105,9 @@ func (c *Cluster) certificates() []Risk {
 	if first.at <= c.Now {
 		expires = "has expired"
 	}
-	return []Risk{{FindFix: advising(engine.RenewCertificate), Risk: api.Risk{
+	return []Risk{{FindFix: advising(engine.RenewCertificate),
 		Kind: kind, Count: len(brokers), Brokers: brokers, Trigger: "It is not renewed.", Effect: "Clients fail when they reconnect.",
-		Summary: fmt.Sprintf("The certificate of broker %d's %s %s.%s", first.broker, first.what, expires, also(first.broker, brokers)),
-	}}}
+		Summary: fmt.Sprintf("The certificate of broker %d's %s %s.%s", first.broker, first.what, expires, also(first.broker, brokers))}}
 }
 
 func (c *Cluster) expiringOffsets() []Risk {
@@ -122,11 +119,9 @@ func (c *Cluster) expiringOffsets() []Risk {
 		return nil
 	}
 	return []Risk{{
-		Risk: api.Risk{
-			Kind: kind, Count: len(groups), Groups: listed(groups),
-			Summary: "Committed offsets of " + name("group", groups) + " expire within a day.", Trigger: "No consumer returns before then.",
-			Effect: "The next consumer follows auto.offset.reset, and skips or repeats messages.",
-		},
+		Kind: kind, Count: len(groups), Groups: listed(groups),
+		Summary: "Committed offsets of " + name("group", groups) + " expire within a day.", Trigger: "No consumer returns before then.",
+		Effect: "The next consumer follows auto.offset.reset, and skips or repeats messages.",
 		FindFix: advising("Start a consumer of each group that is still needed. For the exact time, run kraftside explain " +
 			humanize.ShellWord(groups[0]) + "."),
 	}}
@@ -149,13 +144,12 @@ func (c *Cluster) pauses() []Risk {
 		return cmp.Or(cmp.Compare(float64(a.RetentionMs)/float64(a.PauseMs), float64(b.RetentionMs)/float64(b.PauseMs)),
 			cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic))
 	})
-	return []Risk{{FindFix: func() Fix { return c.extendRetention(all, topics) }, Risk: api.Risk{
+	return []Risk{{FindFix: func() Fix { return c.extendRetention(all, topics) },
 		Kind: kind, Count: len(groups), Groups: listed(groups), Topics: listed(topics),
 		Summary: fmt.Sprintf("Group %s has paused for %s, and topic %s keeps messages for %s.",
 			humanize.Name(worst.Group), humanize.Seconds(worst.PauseMs), humanize.Name(worst.Topic), humanize.Millis(worst.RetentionMs)),
 		Trigger: "A pause outlasts the retention, as after a failed run.",
-		Effect:  "Messages are deleted unread. This affects " + name("group", groups) + ".",
-	}}}
+		Effect:  "Messages are deleted unread. This affects " + name("group", groups) + "."}}
 }
 
 // extendRetention leaves room for two runs that fail, in whole hours.

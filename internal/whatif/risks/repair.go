@@ -207,8 +207,8 @@ func (f *Fix) addRest(hasRest bool) {
 
 func (c *Cluster) disableUncleanElections(topics []string) Fix {
 	fixed := topics[:min(len(topics), maxFixedTopics)]
-	fix := Fix{Changes: settingChanges(whatif.UncleanSetting, "false", fixed)}
-	fix.Steps = []api.FixStep{c.step("Disable it:", kafkacmd.SetTopicConfig(whatif.UncleanSetting, "false", fixed))}
+	fix := Fix{Changes: settingChanges(whatif.UncleanSetting, "false", fixed),
+		Steps: []api.FixStep{c.step("Disable it:", kafkacmd.SetTopicConfig(whatif.UncleanSetting, "false", fixed))}}
 	fix.addRest(len(fixed) < len(topics))
 	return fix
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/whatif"
 	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/web/api"
 )
 
 // This file words the weaknesses that whatif.Prober finds.
@@ -91,11 +90,10 @@ func (c *Cluster) weakness(w whatif.Weakness, topics []weakTopic, id string) Ris
 	if text.isOfRack {
 		failed = anyOf("rack", c.racksOf(brokers))
 	}
-	r := Risk{HarmsConsumers: true, Risk: api.Risk{
+	r := Risk{HarmsConsumers: true,
 		Kind: text.kind, Count: len(names), Topics: listed(names), Brokers: brokers, Effect: text.effect,
 		Summary: fmt.Sprintf(text.summary, humanize.Count(partitions, "partition")+" of "+name("topic", names)) + ".",
-		Trigger: humanize.Sentence(fmt.Sprintf(text.trigger, failed)),
-	}}
+		Trigger: humanize.Sentence(fmt.Sprintf(text.trigger, failed))}
 	r.FindFix = func() Fix { return c.repair(w, names, id) }
 	if w == whatif.UncleanElections {
 		r.FindFix = func() Fix { return c.disableUncleanElections(names) }
@@ -123,7 +121,7 @@ func (c *Cluster) controllers() []Risk {
 			byRack[rack] = append(byRack[rack], v.ID)
 		}
 	}
-	r := Risk{Risk: api.Risk{Kind: kind, Effect: "The quorum loses its majority, so no partition can elect a leader, and no broker can start."}}
+	r := Risk{Kind: kind, Effect: "The quorum loses its majority, so no partition can elect a leader, and no broker can start."}
 	if len(voters) > 0 && !c.Quorum.Survives(1) {
 		r.Brokers, r.Summary = voters, "The controller quorum has only "+humanize.Count(len(voters), "voter")+"."
 		r.Trigger = humanize.Sentence(anyOf("controller", nodeTexts(voters)) + " stops, even for a restart")

@@ -129,7 +129,7 @@ func (c *Cluster) step(text string, command kafkacmd.Command) api.FixStep {
 
 // advice returns a fix that consists of an instruction.
 func advice(text string) Fix {
-	return Fix{RiskFix: api.RiskFix{Steps: []api.FixStep{{Text: text}}}}
+	return Fix{Steps: []api.FixStep{{Text: text}}}
 }
 
 func advising(text string) func() Fix { return func() Fix { return advice(text) } }

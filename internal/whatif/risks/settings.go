@@ -120,10 +120,9 @@ func (c *Cluster) settings() []Risk {
 	if more := len(odd) - maxNamed; more > 0 {
 		sentences = append(sentences, humanize.Plural(more, "more value differs.", "more values differ."))
 	}
-	return []Risk{{FindFix: func() Fix { return c.alignSettings(odd) }, Risk: api.Risk{
+	return []Risk{{FindFix: func() Fix { return c.alignSettings(odd) },
 		Kind: kind, Count: len(brokers), Brokers: brokers, Summary: strings.Join(sentences, " "),
-		Trigger: "A leader or a coordinator moves to another broker.", Effect: "Its topic or group behaves differently, without any change of its own.",
-	}}}
+		Trigger: "A leader or a coordinator moves to another broker.", Effect: "Its topic or group behaves differently, without any change of its own."}}
 }
 
 func valueText(value string) string {
@@ -175,9 +174,8 @@ func (c *Cluster) throttle() []Risk {
 		fix.addRest(len(alike) < len(topics))
 		return fix
 	}
-	return []Risk{{HarmsConsumers: true, FindFix: findFix, Risk: api.Risk{
+	return []Risk{{HarmsConsumers: true, FindFix: findFix,
 		Kind: kind, Count: len(topics), Topics: listed(topics), Trigger: "A replica falls behind, as it does in a restart.",
 		Summary: "A replication throttle is set on " + name("topic", topics) + " without a reassignment.",
-		Effect:  "It may never catch up, so that the next restart blocks writes.",
-	}}}
+		Effect:  "It may never catch up, so that the next restart blocks writes."}}
 }

@@ -86,7 +86,8 @@ func TestPythonClient(t *testing.T) {
 	input, err := json.Marshal(calls)
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(output(t, input, "python3", "client.py", program, "mcp", "--target", "demo,down", "--timeout", "1m"), &got))
-	assert.Equal(t, "[{explain {true}} {groups {true}} {history {true}} {incidents {true}} {report {true}} {status {true}} {topics {true}} {whatif {true}}]", fmt.Sprint(got.Tools))
+	assert.Equal(t, "[{brokers {true}} {evidence {true}} {explain {true}} {groups {true}} {history {true}} {incidents {true}} "+
+		"{report {true}} {risks {true}} {status {true}} {topics {true}} {verify {true}} {whatif {true}}]", fmt.Sprint(got.Tools))
 	require.Len(t, got.Results, len(calls))
 	for i, c := range calls {
 		text := got.Results[i].Content[0].Text

@@ -16,7 +16,9 @@ import (
 // In the recording, mailer is stalled in topic customers.
 func TestEvidence(t *testing.T) {
 	server := " --server " + recorded.Serve(t, recorded.SixGroups)
-	text := func(args string) string { return strings.Join(strings.Fields(runLine("evidence "+args+server).stdout), " ") }
+	text := func(args string) string {
+		return strings.Join(strings.Fields(runLine("evidence "+args+server).stdout), " ")
+	}
 	for _, subject := range []string{"", "mailer", "--topic customers"} {
 		assert.Regexp(t, `CRITICAL mailer has been stalled .* Scope .* Unseen Application logs`, text(subject), subject)
 		assert.NotContains(t, text(subject), "possibly", subject)

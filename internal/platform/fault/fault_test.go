@@ -33,6 +33,17 @@ func TestSecondPanicQuarantines(t *testing.T) {
 	require.EqualValues(t, 2, g.Total(Lag))
 }
 
+func TestCallThatOutlastsTheQuarantineIsNotLogged(t *testing.T) {
+	var log bytes.Buffer
+	g, s := NewGuard(slog.New(slog.NewTextHandler(&log, nil))), Subject{Component: Health}
+	require.Error(t, g.Run(s, func() {
+		require.False(t, g.Retry(s, bug))
+		bug()
+	}))
+	require.Equal(t, 2, bytes.Count(log.Bytes(), []byte("recovered from a panic")))
+	require.EqualValues(t, 3, g.Total(Health))
+}
+
 func TestOnlyQuarantineOutlastsTheWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := NewGuard(slog.New(slog.DiscardHandler))

@@ -93,7 +93,8 @@ func (g *Guard) Record(p *Panic) (quarantined bool) {
 	}
 	previous, repeated := g.incidents[p.Subject]
 	i := Incident{Panic: p, At: now, Quarantined: repeated && p.Subject.Component != Request, loggedAt: previous.loggedAt}
-	if i.Quarantined || now.Sub(i.loggedAt) >= logInterval {
+	// Calls that were already running can panic after the quarantine has begun.
+	if !previous.Quarantined && (i.Quarantined || now.Sub(i.loggedAt) >= logInterval) {
 		i.loggedAt = now
 		g.log.Error("recovered from a panic", "component", p.Subject.Component, "error", p.Error(),
 			"quarantined", i.Quarantined, "stack", string(p.Stack))

@@ -82,7 +82,7 @@ func (b *builder) resourceOf(c *Change) (image.ConfigResource, error) {
 		return image.ConfigResource{Type: image.TopicConfig, Name: c.Topic}, err
 	case c.Broker != nil:
 		_, err := b.broker(c.Broker)
-		return image.ConfigResource{Type: image.BrokerConfig, Name: strconv.Itoa(int(*c.Broker))}, err
+		return BrokerResource(*c.Broker), err
 	}
 	return image.ConfigResource{Type: image.BrokerConfig}, nil
 }
@@ -221,4 +221,9 @@ func brokersOf(topic image.Topic) (ids []nodeID) {
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// BrokerResource returns the resource that holds one broker's settings.
+func BrokerResource(id kafka.NodeID) image.ConfigResource {
+	return image.ConfigResource{Type: image.BrokerConfig, Name: strconv.Itoa(int(id))}
 }

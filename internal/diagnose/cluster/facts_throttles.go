@@ -7,8 +7,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 )
 
-var throttleSides = []throttle.Side{throttle.Follower, throttle.Leader}
-
 // throttleOf returns the lowest rate that limits a replica, in bytes per second, or 0.
 func (d *diagnosis) throttleOf(r *replica) int64 {
 	return throttle.Between(d.Configs, r.topic, r.number, r.Leader, r.Follower)

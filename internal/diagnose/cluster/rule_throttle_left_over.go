@@ -7,6 +7,7 @@ import (
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
+	"github.com/kraftside/kraftside/internal/facts/throttle"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/kafka"
@@ -32,7 +33,7 @@ func (d *diagnosis) checkThrottleLeftOver() {
 	rates := make(map[string]int64) // the lowest rate that applies to each kind of replica list
 	var throttled []kafka.NodeID
 	for b := range d.Image.Cluster().Brokers() {
-		for _, side := range throttleSides {
+		for _, side := range throttle.Sides {
 			if rate := side.Rate(d.Configs, b.ID); rate != 0 {
 				rates[side.ReplicasConfig] = lowerRate(rates[side.ReplicasConfig], rate)
 				throttled = append(throttled, b.ID)

@@ -25,6 +25,9 @@ var (
 	Follower = Side{"follower.replication.throttled.rate", "follower.replication.throttled.replicas"}
 )
 
+// Sides lists both sides.
+var Sides = []Side{Follower, Leader}
+
 // On returns the rate that limits a partition's replica on a broker, in bytes per second, or 0.
 func (s Side) On(configs brokerconfig.Configs, topic string, partition int32, broker kafka.NodeID) int64 {
 	list := s.Replicas(configs, topic)
@@ -69,7 +72,7 @@ func (s Side) Rate(configs brokerconfig.Configs, broker kafka.NodeID) int64 {
 // command can delete those.
 func Alike(configs brokerconfig.Configs, topics []string, limit int) (names, alike []string) {
 	configsOf := func(topic string) (names []string) {
-		for _, side := range []Side{Follower, Leader} {
+		for _, side := range Sides {
 			if side.Replicas(configs, topic) != "" {
 				names = append(names, side.ReplicasConfig)
 			}

@@ -99,11 +99,11 @@ func reassignment(moves []whatif.NewReplicas) whatif.Change {
 // repair returns the fix for the first of some topics that have a weakness.
 func (c *Cluster) repair(w whatif.Weakness, topics []string, id string) Fix {
 	placer := &placer{c.Image.Cluster(), c.usableBrokers(), maps.Clone(c.Layout.replicas)}
-	switch {
+	switch unusable := c.Layout.unusable(c.Image, placer.usable); {
 	case len(placer.usable) < goodReplicas:
 		return advice("Run at least three brokers, and then run kraftside risks again.")
-	case len(c.Layout.unusable(c.Image, placer.usable)) > 0:
-		return advice("First bring back, or empty, " + nameNodes("broker", c.Layout.unusable(c.Image, placer.usable)) + ". Then run kraftside risks again.")
+	case len(unusable) > 0:
+		return advice("First bring back, or empty, " + nameNodes("broker", unusable) + ". Then run kraftside risks again.")
 	}
 	plan, fixed := c.planMoves(placer, topics)
 	moved := c.worstAfter(plan, fixed)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kraftside/kraftside/image"
@@ -35,10 +34,6 @@ func isShared(setting string) bool {
 	return !isOwn && slices.ContainsFunc(sharedPrefixes, func(prefix string) bool { return strings.HasPrefix(setting, prefix) })
 }
 
-func brokerResource(id kafka.NodeID) image.ConfigResource {
-	return image.ConfigResource{Type: image.BrokerConfig, Name: strconv.Itoa(int(id))}
-}
-
 // Settings returns the value for api.RiskFacts.Settings.
 func Settings(cluster *image.ClusterImage, configs brokerconfig.Configs) (all []api.BrokerSettings) {
 	defaults := make(map[string]string) // a polled broker reports a default only where it applies
@@ -64,7 +59,7 @@ func Settings(cluster *image.ClusterImage, configs brokerconfig.Configs) (all []
 				add(one.Name)
 			}
 		}
-		for _, resource := range []image.ConfigResource{brokerResource(b.ID), {Type: image.BrokerConfig}} {
+		for _, resource := range []image.ConfigResource{whatif.BrokerResource(b.ID), {Type: image.BrokerConfig}} {
 			for one := range configs.Log.Of(resource) {
 				add(one.Key)
 			}
@@ -136,7 +131,7 @@ func valueText(value string) string {
 func (c *Cluster) alignSettings(odd []oddSetting) (fix Fix) {
 	var inFiles []kafka.NodeID
 	for _, s := range odd[:min(len(odd), maxNamed)] {
-		resource := brokerResource(s.broker)
+		resource := whatif.BrokerResource(s.broker)
 		if _, isOverride := c.Configs.Log.Get(resource, s.name); !isOverride {
 			inFiles = append(inFiles, s.broker)
 			continue

@@ -81,7 +81,7 @@ func judgeReset(b *api.Backlog) (all []loss) {
 		result.check = unsafe(messages, fmt.Sprintf("the reset skips %s of %s in %s", countOfReset(b.Reset, b.Reset.Skipped, "unconsumed message"), group, topic),
 			"confirm with the group's owner that the messages are not needed")
 	case b.Problem != "":
-		result.check = unknown(messages, fmt.Sprintf("the lag of %s in %s is not fully known: %s", group, topic, humanize.Escape(b.Problem)), "")
+		result.check = partlyKnownLag(group, topic, b.Problem)
 	}
 	if b.Problem != "" {
 		result.most = nil

@@ -87,7 +87,7 @@ func backlogAtRisk(s whatif.Shortening, b *api.Backlog, topicBytes int64) (_ che
 	case s.Compacts && hasBacklog && !b.IsAdvancing:
 		return unsafe(messages, "compaction keeps only the last message of each key, and so deletes "+waiting, "first let the group catch up"), true
 	case b.Problem != "":
-		return unknown(messages, fmt.Sprintf("the lag of %s in %s is not fully known: %s", group, topic, humanize.Escape(b.Problem)), ""), true
+		return partlyKnownLag(group, topic, b.Problem), true
 	case s.Compacts && hasBacklog:
 		return unknown(messages, "compaction may delete "+waiting, "confirm that the group needs only the last message of each key"), true
 	case s.Ms >= 0 && b.MaxAgeMs < 0:
@@ -156,4 +156,9 @@ func (f *Facts) lostBacklogs() (all []check, most *int64) {
 		most = &sum
 	}
 	return append(all, doubts...), most
+}
+
+// partlyKnownLag takes the names in their escaped form.
+func partlyKnownLag(group, topic, problem string) check {
+	return unknown(messages, fmt.Sprintf("the lag of %s in %s is not fully known: %s", group, topic, humanize.Escape(problem)), "")
 }

@@ -57,7 +57,7 @@ func TestRisks(t *testing.T) {
 	c.reassign(offsetsTopic, [][]int32{{a2}})
 	await.True(t, "the offsets topic has one replica", func() bool { return c.isReassigned(offsetsTopic, [][]int32{{a2}}) })
 	c.runJob("job", "nightly")
-	time.Sleep(35 * time.Second)
+	time.Sleep(35 * time.Second) // a pause of more than half of the topic's retention
 	c.runJob("job", "nightly")
 
 	want := []string{
@@ -88,7 +88,7 @@ func TestRisks(t *testing.T) {
 	for _, r := range c.risks(sidecar) {
 		c.applyFix(shell, &r)
 	}
-	time.Sleep(2 * time.Second)
+	time.Sleep(2 * time.Second) // the brokers learn of the last change after its command has returned
 	assert.Empty(t, describeRisks(c.risks(oneShot)), "after the fixes")
 }
 

@@ -68,7 +68,7 @@ func TestSettings(t *testing.T) {
 	for _, trial := range trials {
 		c.startTraffic(producer, trial)
 	}
-	time.Sleep(25 * time.Second)
+	time.Sleep(25 * time.Second) // backlogs build up, and segments roll
 
 	ends, err := c.admin.ListEndOffsets(c.ctx())
 	c.must(err)
@@ -85,7 +85,7 @@ func TestSettings(t *testing.T) {
 		name, value, _ := strings.Cut(trial.change, "=")
 		c.set(trial.topic, name, value)
 	}
-	time.Sleep(20 * time.Second)
+	time.Sleep(20 * time.Second) // retention and compaction take effect
 	c.compareSettings(trials)
 }
 

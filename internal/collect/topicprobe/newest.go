@@ -14,6 +14,11 @@ import (
 // maxDatedPerBroker limits the partitions of one broker whose newest message is read in a window, because each may take a disk read.
 const maxDatedPerBroker = 1000
 
+type datedPartition struct {
+	lag.Partition
+	newest int64 // the timestamp of its newest message
+}
+
 // AddNewest adds the time of each topic's newest message to a result of Sizes. The topics must be sorted by name.
 func (s *Sizer) AddNewest(ctx context.Context, v *pipeline.View, topics []image.Topic, to api.LeaderSizes) {
 	for _, one := range s.measure(ctx, v, byLeader(topics), (*leader).date) {
@@ -23,7 +28,7 @@ func (s *Sizer) AddNewest(ctx context.Context, v *pipeline.View, topics []image.
 	}
 }
 
-func (l *leader) date(ctx context.Context, replicas []replica, limit int) (all []size) {
+func (l *leader) date(ctx context.Context, replicas []replica, limit int) (all []datedPartition) {
 	if !l.takeTurn(ctx) {
 		return nil
 	}
@@ -45,7 +50,7 @@ func (l *leader) date(ctx context.Context, replicas []replica, limit int) (all [
 	}
 	for _, r := range replicas {
 		if at := l.newest[r]; at != 0 {
-			all = append(all, size{Partition: r.Partition, newest: at})
+			all = append(all, datedPartition{r.Partition, at})
 		}
 	}
 	return all

@@ -51,6 +51,7 @@ type Sizer struct {
 
 // leader holds the sizes that were read from one broker in the current window.
 type leader struct {
+	id     kafka.NodeID
 	reader logends.Reader
 	// turn holds a value while the fields below are in use, which includes a request.
 	turn     chan struct{}
@@ -73,9 +74,7 @@ type size struct {
 	lag.Partition
 	bytes   int64
 	problem string
-	// broker has measured it. newest is set instead of the size by date.
-	broker kafka.NodeID
-	newest int64
+	broker  kafka.NodeID // that has measured it
 }
 
 // Sizes returns the sizes of some topics, which must be sorted by name. If ctx ends first, the reads continue for the next caller.
@@ -158,18 +157,18 @@ func (s *Sizer) BrokerSizes(ctx context.Context, v *pipeline.View) map[kafka.Nod
 	return all
 }
 
-// A measurement returns the sizes of some of a leader's replicas, of which it reads at most limit.
-type measurement func(l *leader, ctx context.Context, replicas []replica, limit int) []size
+// A measurement returns its results for some of a leader's replicas, of which it reads at most limit.
+type measurement[T any] func(l *leader, ctx context.Context, replicas []replica, limit int) []T
 
 // measure skips the leaders that this process is not responsible for.
-func (s *Sizer) measure(ctx context.Context, v *pipeline.View, led map[kafka.NodeID][]replica, take measurement) (all []size) {
+func (s *Sizer) measure[T any](ctx context.Context, v *pipeline.View, led map[kafka.NodeID][]replica, take measurement[T]) (all []T) {
 	dropOtherLeaders(v, led)
 	limit := maxSizesPerBroker
 	if v.Scope == pipeline.All {
 		limit = min(limit, maxSizesOfAllBrokers/max(1, v.Image.Cluster().NumBrokers()))
 	}
 	type result struct {
-		sizes  []size
+		values []T
 		panics fault.Relay
 	}
 	results := make(chan *result, len(led))
@@ -178,17 +177,14 @@ func (s *Sizer) measure(ctx context.Context, v *pipeline.View, led map[kafka.Nod
 			r := new(result)
 			defer func() { results <- r }()
 			defer r.panics.Recover()
-			r.sizes = take(s.leader(id), ctx, replicas, limit)
-			for i := range r.sizes {
-				r.sizes[i].broker = id
-			}
+			r.values = take(s.leader(id), ctx, replicas, limit)
 		}()
 	}
 	for range led {
 		select {
 		case r := <-results:
 			r.panics.Repanic()
-			all = append(all, r.sizes...)
+			all = append(all, r.values...)
 		case <-ctx.Done():
 			return all
 		}
@@ -203,7 +199,7 @@ func (s *Sizer) leader(id kafka.NodeID) *leader {
 		s.leaders = make(map[kafka.NodeID]*leader)
 	}
 	if s.leaders[id] == nil {
-		s.leaders[id] = &leader{reader: s.NewReader(id), turn: make(chan struct{}, 1)}
+		s.leaders[id] = &leader{id: id, reader: s.NewReader(id), turn: make(chan struct{}, 1)}
 	}
 	return s.leaders[id]
 }
@@ -238,7 +234,7 @@ func (l *leader) measure(ctx context.Context, replicas []replica, limit int) []s
 	}
 	all := make([]size, len(replicas))
 	for i, r := range replicas {
-		all[i] = size{Partition: r.Partition, bytes: -1}
+		all[i] = size{Partition: r.Partition, bytes: -1, broker: l.id}
 		switch bytes, isCached := l.sizes[r]; {
 		case isCached && bytes >= 0:
 			all[i].bytes = bytes

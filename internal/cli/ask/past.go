@@ -48,19 +48,6 @@ func (c *Client) Lag(ctx context.Context, which Past) ([]api.LagSpan, error) {
 }
 
 // Report returns the report of the server that reaches the most peers, because texts cannot be merged.
-func (c *Client) Report(ctx context.Context, which Past) (best *api.Report, err error) {
-	if err := c.checkSameCluster(ctx); err != nil {
-		return nil, err
-	}
-	all, _, err := split(each(ctx, c, func(ctx context.Context, s *server) (*api.Report, error) {
-		r := new(api.Report)
-		_, err := c.get(ctx, s, "/report", which.values(), r)
-		return r, err
-	}))
-	for _, r := range all {
-		if best == nil || len(r.Missing) < len(best.Missing) {
-			best = r
-		}
-	}
-	return best, err
+func (c *Client) Report(ctx context.Context, which Past) (*api.Report, error) {
+	return mostComplete(ctx, c, "/report", which.values(), func(r *api.Report) int { return len(r.Missing) })
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/answer/document"
 	"github.com/kraftside/kraftside/internal/answer/evidencedoc"
+	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/web/api"
@@ -91,7 +92,9 @@ func (s *Server) parseEvidenceQuery(r *http.Request, q url.Values, f *evidencedo
 func (s *Server) gatherEvidence(r *http.Request, f *evidencedoc.Facts) error {
 	var currentErr, timelineErr error
 	var running tasks
-	running.start(func() { currentErr = s.addCurrentState(r, f) })
+	v := viewOf(r)
+	checker := s.checker(v) // only one task may use it
+	running.start(func() { currentErr = s.addCurrentState(r, checker, f) })
 	running.start(func() { f.Incidents = s.incidentsAround(r, f) })
 	running.start(func() {
 		var group []string
@@ -105,30 +108,26 @@ func (s *Server) gatherEvidence(r *http.Request, f *evidencedoc.Facts) error {
 	}
 	running.wait()
 	failed, isFailure := errors.AsType[*failure](currentErr)
-	isOwn := func(i api.Incident) bool { return subject.OfIncident(&i) == f.Subject }
-	if isFailure && (failed.code != codeNotFound || slices.ContainsFunc(f.Incidents, isOwn)) {
+	if isFailure && (failed.code != codeNotFound || slices.ContainsFunc(f.Incidents, isAbout(f.Subject))) {
 		currentErr, f.Unavailable = nil, failed.message // what was recorded is still of use
 	}
 	if err := cmp.Or(currentErr, timelineErr); err != nil {
 		return err
 	}
-	v := viewOf(r)
-	f.Observations = s.checker(v).Observations(f.Subject, f.TopicsOfGroup(), f.Since, f.Until)
+	f.Observations = checker.Observations(f.Subject, f.TopicsOfGroup(), f.Since, f.Until)
 	f.Readings, f.Image, f.ChangesSince = v.Readings, v.Image, v.ChangesSince
 	return nil
 }
 
 // addCurrentState adds the diagnoses. For a past period, it adds only a group, whose topics select the changes.
-func (s *Server) addCurrentState(r *http.Request, f *evidencedoc.Facts) (err error) {
+func (s *Server) addCurrentState(r *http.Request, checker *diagnose.Checker, f *evidencedoc.Facts) (err error) {
 	if f.Subject.IsGroup() {
 		if f.Group, err = s.decodedGroup(r, f.Subject.Name); err != nil {
 			return err
 		}
 	}
-	v := viewOf(r)
-	checker := s.checker(v)
 	if f.Subject.Kind == subject.Broker || f.Subject.Kind == subject.Topic {
-		report, err := s.checkSubject(v, checker, f.Subject)
+		report, err := s.checkSubject(viewOf(r), checker, f.Subject)
 		if err != nil {
 			return err
 		}
@@ -199,8 +198,11 @@ func (s *Server) incidentsAround(r *http.Request, f *evidencedoc.Facts) []api.In
 	})
 	running.start(func() { own, _ = s.findIncidents(r, withEvidence(subjectQuery(f.Subject))) })
 	running.wait()
-	isOwn := func(i api.Incident) bool { return subject.OfIncident(&i) == f.Subject }
-	return append(slices.DeleteFunc(all.Incidents, isOwn), own.Incidents...)
+	return append(slices.DeleteFunc(all.Incidents, isAbout(f.Subject)), own.Incidents...)
+}
+
+func isAbout(id subject.ID) func(api.Incident) bool {
+	return func(i api.Incident) bool { return subject.OfIncident(&i) == id }
 }
 
 // withEvidence makes a query for incidents include their evidence, and returns it.

@@ -61,11 +61,10 @@ func (s *Server) riskCluster(v *pipeline.View, checker *diagnose.Checker, survey
 }
 
 // addRiskCount adds the number of risks to a status, or this sidecar's facts if the request is local.
-func (s *Server) addRiskCount(r *http.Request, v *pipeline.View, to *api.Status, ofPeers []*api.RiskFacts) {
+func (s *Server) addRiskCount(r *http.Request, v *pipeline.View, checker *diagnose.Checker, to *api.Status, ofPeers []*api.RiskFacts) {
 	if !v.MetadataKnown() {
 		return
 	}
-	checker := s.checker(v)
 	survey := s.surveyRisks(v, checker, true)
 	if isLocal(r) {
 		to.RiskFacts = survey.facts

@@ -30,7 +30,8 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) error {
 func (s *Server) findStatus(r *http.Request) *api.Status {
 	v := viewOf(r)
 	asked := s.peers.get(r, v, "/v1/status", nil, maxPageBytes)
-	out := s.ownStatus(v)
+	checker := s.checker(v)
+	out := s.ownStatus(v, checker)
 	parts := make(map[peer]*api.Status)
 	roles := asked.parsed(out.Peer(v.NodeID, "").Answers, func(a answer) ([]int32, error) {
 		part := new(api.Status)
@@ -41,7 +42,8 @@ func (s *Server) findStatus(r *http.Request) *api.Status {
 		return part.Peer(a.peer.broker, "").Answers, nil
 	})
 	if lost := asked.own.Lost(roles.Cluster); len(lost) > 0 {
-		out = s.ownStatus(v.Ceding(lost))
+		remaining := v.Ceding(lost)
+		out = s.ownStatus(remaining, s.checker(remaining))
 	}
 	has := api.Completeness{Missing: roles.missing}
 	if !isLocal(r) {
@@ -57,7 +59,7 @@ func (s *Server) findStatus(r *http.Request) *api.Status {
 		riskFacts = append(riskFacts, parts[p].RiskFacts)
 		addPeerStatus(out, p, parts[p], roles)
 	}
-	s.addRiskCount(r, v, out, riskFacts)
+	s.addRiskCount(r, v, checker, out, riskFacts)
 	out.NotCurrent = roles.relevant(out.NotCurrent)
 	if !isLocal(r) {
 		if out.Attention != nil {
@@ -87,8 +89,8 @@ func addPeerStatus(out *api.Status, p peer, part *api.Status, roles *outcome) {
 	merge.AddPeer(out, part)
 }
 
-func (s *Server) ownStatus(v *pipeline.View) *api.Status {
-	now, checker := s.o.Now(), s.checker(v)
+func (s *Server) ownStatus(v *pipeline.View, checker *diagnose.Checker) *api.Status {
+	now := s.o.Now()
 	out := &api.Status{
 		NodeID:         api.Node(v.NodeID),
 		Metadata:       convert.MetadataStatus(v, call(s.o.MetadataSource), now),

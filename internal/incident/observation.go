@@ -98,6 +98,8 @@ type Symptom struct {
 	// OpensAfter is how long the condition must last to be an incident, because the finding itself shows no impact. It may be
 	// Never.
 	OpensAfter int64
+	// SendsAfter is how long it must last to be an alert, if that is longer than usual.
+	SendsAfter int64
 	// Pending is how long the symptom must be observed without a break to be sent, if no routine event can explain it. It is 0
 	// if it must last for notify.for.
 	Pending int64

@@ -84,7 +84,7 @@ func (o *Observation) clusterAlert(d *incident.Observation, s *incident.Symptom,
 		CurrentKind: s.Kind, Subject: d.Subject, Brokers: s.Brokers, Severity: s.Severity, Confidence: s.Confidence, Place: s.Place,
 		Answer: s.Current, Explain: "kraftside explain " + d.Subject.Arguments(),
 		URL: o.linkToEvidence(d.Subject), ManualURL: kind.ManualURL(),
-		Since: timeOf(s.Since), MinDuration: time.Duration(min(kind.Alerting().Delay(severity), s.OpensAfter)) * time.Millisecond,
+		Since: timeOf(s.Since), MinDuration: time.Duration(s.SendsAfter) * time.Millisecond,
 		Pending: time.Duration(s.Pending) * time.Millisecond,
 	}
 	if d.Subject.Kind == subject.Topic {

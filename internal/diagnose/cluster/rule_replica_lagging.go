@@ -57,6 +57,7 @@ func (d *diagnosis) checkReplicaLagging() {
 	lag := d.replicaReading().Lagging
 	isStalled := lag != nil && lag.Span >= minForecastSpan && lag.Copied <= lag.Written
 	isGaining := lag != nil && lag.Span >= minForecastSpan && lag.Copied > lag.Written
+	f.IsUnexpected = fault.returnedAt == 0 || fault.isThrottled()
 	if isNotGaining(lag) {
 		f.IsEntrenched = true
 		f.Since = cmp.Or(f.Since, fault.returnedAt)

@@ -1,11 +1,15 @@
 package cluster_test
 
 import (
-	"github.com/kraftside/kraftside/internal/facts/readings"
-	"github.com/kraftside/kraftside/kafka"
-	"github.com/kraftside/kraftside/test/harness/clustertest"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/subject"
+	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/test/harness/clustertest"
 )
 
 func TestReplicaLagging(t *testing.T) {
@@ -57,4 +61,35 @@ func TestReplicaLagging(t *testing.T) {
 			c.SetISR("orders", 2, 1)
 		}, blamed},
 	})
+}
+
+func TestOnlyARoutineCatchUpDelaysTheIncident(t *testing.T) {
+	restart := func(c *clustertest.Cluster) {
+		c.ShutDown(3)
+		c.ComeBack(3, 50)
+		c.Metadata(`PartitionChangeRecord {"topicId":"$2","partitionId":0,"leader":3}`)
+	}
+	for name, s := range map[string]struct {
+		change     func(*clustertest.Cluster)
+		isIncident bool
+	}{
+		"after a restart": {restart, false},
+		"under a throttle": {func(c *clustertest.Cluster) {
+			c.Throttle("orders", "*")
+			restart(c)
+			c.SetISR(kafka.OffsetsTopic, 1, 2, 3)
+		}, true},
+		"without a restart": {func(c *clustertest.Cluster) {
+			c.SetISR("orders", 2, 1)
+			c.SetISR(kafka.OffsetsTopic, 1, 2)
+		}, true},
+	} {
+		c := clustertest.New(t)
+		s.change(c)
+		for range 12 {
+			c.Pass(30 * time.Second)
+			c.Checker().ObserveCluster()
+		}
+		assert.Equal(t, s.isIncident, len(c.View().Incidents.About(subject.OfBroker(3))) > 0, name)
+	}
 }

@@ -27,13 +27,8 @@ var _ = defineForBroker(rule{
 })
 
 func (d *diagnosis) checkWritesLost() {
-	var lost *readings.Discarded
-	for _, n := range d.cluster.Readings[d.broker()] {
-		if n.Discarded != nil && (lost == nil || n.Discarded.Messages > lost.Messages) {
-			lost = n.Discarded
-		}
-	}
-	if lost == nil || d.Now-lost.At > readings.DiscardedFor {
+	lost := readings.DiscardedOf(d.cluster.Readings[d.broker()], d.Now)
+	if lost == nil {
 		return
 	}
 	f := engine.Finding{Severity: engine.Warning, Since: lost.Since, Until: lost.At}

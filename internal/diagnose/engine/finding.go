@@ -104,6 +104,8 @@ type Intermediate struct {
 	Pending int64
 	// IsEntrenched is set if the problem is known not to end by itself, so that its rule's Alert.After does not apply.
 	IsEntrenched bool
+	// IsUnexpected is set if no routine event accounts for the problem, so that only its alert waits for Alert.After.
+	IsUnexpected bool
 	// EarliestEffect is when a fault of running brokers can first have affected clients, or 0.
 	EarliestEffect int64
 	// Blame is set if the leading cause lies in a broker's listener. SuspectedBrokers lists the brokers for which that is possible.

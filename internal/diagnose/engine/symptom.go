@@ -20,6 +20,10 @@ func (f *Finding) Symptom(timing func(*Finding) (opensAfter, pending int64)) inc
 		if s.Pending > 0 { // the incident must exist when its alert is sent
 			s.OpensAfter = min(s.OpensAfter, s.Pending)
 		}
+		s.SendsAfter = f.Rule.Alert.Delay(f.Severity)
+		if f.IsEntrenched || s.OpensAfter < RoutineOutage {
+			s.SendsAfter = min(s.SendsAfter, s.OpensAfter)
+		}
 	}
 	s.SharedID, s.Brokers, s.Groups, s.MoreGroups = f.SharedID, f.Brokers, f.Groups, f.MoreGroups
 	s.Impact.Groups, s.Impact.Partitions = len(f.Groups), f.NumPartitions
@@ -50,7 +54,7 @@ func (f *Finding) OpensAfter() int64 {
 	if (f.Severity == Critical || f.Subject.Kind == subject.Topic) && f.Since != 0 {
 		return 0
 	}
-	if f.IsEntrenched {
+	if f.IsEntrenched || f.IsUnexpected {
 		return RoutineOutage
 	}
 	return max(RoutineOutage, f.Rule.Alert.Delay(f.Severity))

@@ -28,3 +28,16 @@ type DiscardedRange struct {
 
 // DiscardedFor is how long Discarded is published after its last election, in milliseconds.
 const DiscardedFor = 30 * 60_000
+
+// DiscardedOf returns the largest loss that a broker's observers have seen, or nil unless that is recent.
+func DiscardedOf(observers []Node, now int64) (lost *Discarded) {
+	for i := range observers {
+		if seen := observers[i].Discarded; seen != nil && (lost == nil || seen.Messages > lost.Messages) {
+			lost = seen
+		}
+	}
+	if lost == nil || now-lost.At > DiscardedFor {
+		return nil
+	}
+	return lost
+}

@@ -70,11 +70,7 @@ func (h *headline) isSettled(g *api.Group) bool {
 
 // isNotable reports whether the completed episode is recent or costly enough to explain without being asked.
 func (h *headline) isNotable() bool {
-	reference := h.clock.Now
-	if !h.clock.End.IsZero() {
-		reference = h.clock.End
-	}
-	age, c := reference.Sub(time.UnixMilli(int64(*h.CompletedAt))), h.Cost
+	age, c := h.clock.Reference().Sub(time.UnixMilli(int64(*h.CompletedAt))), h.Cost
 	isCostly := c != nil && (c.LongestMs >= costlyPause.Milliseconds() || redeliveryOf(c) != "")
 	return age <= recentRebalance || isCostly && age <= recentCostlyRebalance
 }

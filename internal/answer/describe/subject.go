@@ -51,7 +51,7 @@ func SetAnswer(d *api.SubjectDiagnosis, clock humanize.Clock) {
 		a, earlier = calmAnswer(d, date), withoutSettling(&d.Diagnosis, earlier)
 	}
 	if lead == nil || !slices.Contains(quotingSignals, lead.Kind) {
-		high := signals.DescribeHigh(withoutReportedDelays(d), clock.Now.UnixMilli())
+		high := signals.DescribeHigh(withoutReportedDelays(d), clock.Reference().UnixMilli())
 		a.Also = append(a.Also, high[:min(len(high), maxAlso)]...)
 	}
 	if cause := explainedByOthers(lead); cause != "" {

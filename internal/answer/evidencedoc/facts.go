@@ -2,7 +2,9 @@ package evidencedoc
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/collect/lag"
@@ -130,7 +132,7 @@ func (f *Facts) groupRows(problems []api.EvidenceProblem) (rows []api.EvidenceRo
 
 func (f *Facts) laneRow(l *api.Lane) api.EvidenceRow {
 	first, last := l.Rebalances[0], l.Rebalances[len(l.Rebalances)-1]
-	clause := humanize.Name(l.Group) + " rebalanced (cause: " + humanize.Name(first.Cause) + ")"
+	clause := humanize.Name(l.Group) + " rebalanced (" + humanize.Escape(spaced(first.Cause)) + ")"
 	if l.Total > 1 {
 		clause += fmt.Sprint(", one of ", l.Total, " rebalances")
 	}
@@ -139,3 +141,8 @@ func (f *Facts) laneRow(l *api.Lane) api.EvidenceRow {
 	row.Last = last.From
 	return row.EvidenceRow
 }
+
+var capital = regexp.MustCompile(`[A-Z]`)
+
+// spaced turns memberJoined into "member joined".
+func spaced(kind string) string { return strings.ToLower(capital.ReplaceAllString(kind, " $0")) }

@@ -51,7 +51,7 @@ func lastCopies(simulated *whatif.Plan, p plan) (all []check) {
 	}
 	report(&permanently, " left with one in-sync replica, so any restart or disk failure then causes an outage",
 		"keep at least two replicas on running brokers")
-	report(&temporarily, " already under-replicated, and will have only one in-sync replica", "wait until the other replicas are in sync")
+	report(&temporarily, " already under-replicated, and will have only one in-sync replica", "let the other replicas catch up, and fix anything that holds them back")
 	return all
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/kraftside/kraftside/internal/cli"
 )
 
-// At the end of the demo, the consumers of billing are down, and 178 messages are waiting in invoices.
+// At the end of the demo, the consumers of billing are down, and 255 messages are waiting in invoices.
 func TestDeletingTheTopicOfAStoppedGroup(t *testing.T) {
 	r, err := demo.Open()
 	require.NoError(t, err)
@@ -25,12 +25,12 @@ func TestDeletingTheTopicOfAStoppedGroup(t *testing.T) {
 
 	got := runLine("whatif --delete-topic invoices " + server)
 	assert.Equal(t, cli.Found, got.code)
-	assert.Regexp(t, `^UNSAFE Deleting topic invoices destroys 178 unconsumed messages of group billing\.`, unwrapped(got.stdout))
+	assert.Regexp(t, `^UNSAFE Deleting topic invoices destroys 255 unconsumed messages of group billing\.`, unwrapped(got.stdout))
 	assert.NotContains(t, got.stdout, "no outage")
 	assert.Regexp(t, `groups +with offsets only: billing\n`, runLine("topics invoices "+server).stdout)
-	assert.Regexp(t, `\ninvoices .* 1\n`, runLine("topics "+server).stdout)
+	assert.Regexp(t, `\ninvoices .* billing\n`, runLine("topics "+server).stdout)
 
 	result := startMCP(t, "mcp "+server)("whatif", `{"deleteTopics":["invoices"]}`)
-	assert.Contains(t, string(result.StructuredContent), `{"group":"billing","messages":178,"subscribes":false}`)
+	assert.Contains(t, string(result.StructuredContent), `{"group":"billing","messages":255,"subscribes":false}`)
 	assert.Contains(t, string(result.StructuredContent), `"verdict":"unsafe"`)
 }

@@ -32,9 +32,8 @@ const whileStale = 4 * time.Minute
 var demoScenarios = []demoScenario{{
 	title: "A group stops, although its application has not changed",
 	queries: []demoQuery{{
-		narration: "An operator deletes the ACL that lets mailer read its topic. The consumers keep running, and Kafka still reports " +
-			"the group as Stable.",
-		command: "explain mailer",
+		narration: "An operator deletes mailer's READ ACL. Kafka still reports the group as Stable.",
+		command:   "explain mailer",
 	}},
 }, {
 	title: "A rollout ends in a crash loop",
@@ -46,8 +45,8 @@ var demoScenarios = []demoScenario{{
 }, {
 	title: "A broker restarts, and does not catch up",
 	queries: []demoQuery{{
-		narration: "Earlier, broker 3 restarted while a replication throttle was set. This answer and the next are from three " +
-			"minutes later (kraftside demo --until 4m).",
+		narration: "Earlier, broker 3 restarted under a replication throttle. The next two answers are from three minutes later " +
+			"(kraftside demo --until 4m).",
 		command: "explain --broker 3", isEarly: true,
 	}},
 }, {
@@ -148,7 +147,7 @@ func nextSteps(l demoListeners, isPartial bool) string {
 	}
 	var text strings.Builder
 	text.WriteString("\nThe demo keeps running until you press Ctrl-C. Try these in another terminal:\n\n")
-	commands := []string{"status", "report mailer", "whatif --add-partitions orders=6"}
+	commands := []string{"status", "evidence", "risks"}
 	if isPartial {
 		commands = []string{"status", "verify", "topics"}
 	}

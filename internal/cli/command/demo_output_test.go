@@ -38,7 +38,7 @@ func TestDemoOutput(t *testing.T) {
 	assert.NotContains(t, output, "Unknown")
 
 	// The broker is diagnosed and the rebalance is predicted while payments is stale, before the rebalance is explained.
-	assert.Regexp(t, `explain --broker 3 WARNING Broker 3 has been out of sync for at least 3 min .* is throttled .*`+
+	assert.Regexp(t, `explain --broker 3 WARNING Broker 3 has been out of sync for at least 2 min 59 s .* is throttled .*`+
 		`kraftside verify .* 1 stale.* payments consumer .* kraftside explain payments`, unwrapped(story))
 
 	answers := regexp.MustCompile(`(?s)\n\$ kraftside explain \w.*?\nMore: `).FindAllString(story, -1)
@@ -49,7 +49,7 @@ func TestDemoOutput(t *testing.T) {
 	}
 
 	assert.Regexp(t, `mailer .* Stable +2\n`, runLine("groups --server "+address).stdout)
-	assert.Contains(t, unwrapped(runLine("explain mailer --at 6m30s --server "+address).stdout), "It was detected only at ")
+	assert.Contains(t, unwrapped(runLine("explain mailer --at 9m --server "+address).stdout), "It was detected only at ")
 	late := runArgsAt(time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC), strings.Fields("explain mailer --at 2099-01-01 --server "+address)).stdout
 	assert.Regexp(t, `^UNKNOWN The log ends at .* mailer may still have had`, unwrapped(late))
 	var payments api.Rebalances

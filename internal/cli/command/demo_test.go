@@ -63,7 +63,7 @@ func TestDemoUntil(t *testing.T) {
 	require.Contains(t, d.nextSteps, "kraftside verify")
 	require.Equal(t, cli.Found, runLine("verify --fail-on stale"+server).code)
 	billing := runLine("explain billing --pods" + server).stdout
-	require.Contains(t, billing, "INFO  billing had no committed offset", "it began with a backlog")
+	require.Contains(t, billing, "OK  billing is keeping up", "the rollout comes later")
 	require.Contains(t, billing, "Not used")
 
 	require.Contains(t, runLine("demo --once --until 1h").stdout, "$ kraftside explain payments", "the recording is shorter")
@@ -73,7 +73,7 @@ func TestDemoOnce(t *testing.T) {
 	o := runLine("demo --once --speed 1000000")
 	require.Zero(t, o.code, o.stderr)
 	require.Empty(t, o.stderr)
-	require.Regexp(t, `^\d\d:\d\d:\d\d CET  The consumers of mailer, billing and payments start\n(.*\n){5}\d+ metadata changes, .* 0 mismatches\n`, o.stdout)
+	require.Regexp(t, `^\d\d:\d\d:\d\d CET  The consumers of mailer, billing and payments start\n(.*\n){6}\d+ metadata changes, .* 0 mismatches\n`, o.stdout)
 	require.Equal(t, len(demoScenarios), strings.Count(o.stdout, "\n$ kraftside explain "))
 	require.NotContains(t, o.stdout, "UTC")
 	require.NotContains(t, o.stdout, "\x1b")

@@ -128,13 +128,17 @@ func (w *Watcher) round(ctx context.Context, v *pipeline.View) {
 		return
 	}
 	// The latest view also has a partition that failed during the round.
-	latest, rules := w.View(), w.Rules()
-	minISR := latest.Configs().MinISR()
-	w.Registry.EndRound(traffic.Round{
-		Topics: latest.Image.Topics(), Now: time.Now().UnixMilli(), Interval: intervalFor(v).Milliseconds(),
+	w.Registry.EndRound(RoundOf(w.View(), w.Rules(), time.Now().UnixMilli(), intervalFor(v)))
+}
+
+// RoundOf describes a round of readings that ends now, in Unix milliseconds.
+func RoundOf(v *pipeline.View, rules *grouprules.List, now int64, interval time.Duration) traffic.Round {
+	minISR := v.Configs().MinISR()
+	return traffic.Round{
+		Topics: v.Image.Topics(), Now: now, Interval: interval.Milliseconds(),
 		IsBlocked:  func(t image.Topic) bool { return IsBlocked(t, minISR) },
 		MaxSilence: func(topic string) int64 { return rules.ForTopic(topic).MaxSilence.Milliseconds() },
-	})
+	}
 }
 
 // partitionsByLeader has an entry for every leader, but lists only the partitions of the selected ones, sorted.

@@ -36,6 +36,8 @@ type Recorder struct {
 	// Stop stops the sidecar and waits for it. It may be called more than once.
 	Stop func() error
 
+	measuredAt map[signalSource]int64 // of the last reading that was recorded
+
 	mu        sync.Mutex
 	responses bytes.Buffer
 	last      map[string]string // the content of the last response about each subject
@@ -52,7 +54,7 @@ func Start(cluster *realkafka.Cluster) (*Recorder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the recording sidecar: %w", err)
 	}
-	r := &Recorder{cluster: cluster, sidecar: s, last: make(map[string]string)}
+	r := &Recorder{cluster: cluster, sidecar: s, last: make(map[string]string), measuredAt: make(map[signalSource]int64)}
 	r.tap(&s.Lag().Options)
 
 	ctx, cancel := context.WithCancel(context.Background())
@@ -62,6 +64,13 @@ func Start(cluster *realkafka.Cluster) (*Recorder, error) {
 	running.Go(func() {
 		for pause.For(ctx, viewInterval) == nil {
 			r.noteView(s.View())
+			r.noteReadings(s.View())
+		}
+	})
+	running.Go(func() { r.watchHosts(ctx) })
+	running.Go(func() {
+		for pause.For(ctx, recording.TrafficInterval) == nil {
+			r.noteTraffic(ctx)
 		}
 	})
 	r.Stop = func() error {
@@ -127,7 +136,7 @@ func (r *Recorder) noteView(v *pipeline.View) {
 }
 
 // note records a response at the current time, with the given lookups and body. It skips a response that repeats the last
-// one about the same subject, except for log end offsets, whose age matters.
+// one about the same subject, except for offsets, whose age matters.
 func (r *Recorder) note(response recording.Response, lookups []lag.Lookup, body any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -140,7 +149,7 @@ func (r *Recorder) note(response recording.Response, lookups []lag.Lookup, body 
 		response.Request = encode(lookups)
 	}
 	subject, content := fmt.Sprint(response.Kind, response.Broker, response.Group), response.Error+string(response.Body)
-	if response.Kind == recording.Lag || r.last[subject] != content {
+	if response.Kind == recording.Lag || response.Kind == recording.Traffic || r.last[subject] != content {
 		r.last[subject], response.At = content, time.Now().UnixMilli()
 		r.responses.Write(append(encode(response), '\n'))
 	}

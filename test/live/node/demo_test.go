@@ -4,6 +4,7 @@ package node
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kraftside/kraftside/internal/app/demo"
@@ -20,7 +22,7 @@ import (
 	"github.com/kraftside/kraftside/test/harness/realkafka"
 )
 
-// movingBroker changes its rack. It only follows orders, so its restart moves no leader or coordinator, and affects only payments.
+// movingBroker changes its rack. Until then, it only follows orders, so its restart moves no leader or coordinator, and affects only payments.
 const movingBroker = 3
 
 // recordDemo plays the scenarios that kraftside demo narrates. The faults are at least a minute apart, so that none looks like the
@@ -54,6 +56,8 @@ func recordDemo(t *testing.T) {
 	step(time.Now().Add(20*time.Second), "Broker 3 starts in rack-4")
 	require.NoError(t, s.cluster.StartBroker(movingBroker, realkafka.WithRack("rack-4")))
 	moved := time.Now()
+	s.createTopic(t, "clicks", [][]int32{{movingBroker, 1, 2}}) // only a leader's response time is measured
+	repeat(t, 200*time.Millisecond, func() { s.producer.TryProduce(t.Context(), &kgo.Record{Topic: "clicks", Value: []byte("click")}, nil) })
 	time.Sleep(time.Minute)
 	for _, c := range s.cases { // a mistake would otherwise show only ten minutes later
 		answer := s.explain(t, c.Group)
@@ -72,9 +76,33 @@ func recordDemo(t *testing.T) {
 
 	step(moved.Add(10*time.Minute), "The replication throttle is removed")
 	s.throttle(t, kadm.DeleteConfig)
-	time.Sleep(45 * time.Second)
 
-	s.save(t, "../../../internal/app/demo/recording.zip", steps, []recording.Snapshot{s.look(t, faultAt, 6*time.Minute)})
+	step(time.Now().Add(45*time.Second), "The CPU limit of broker 3 is lowered")
+	s.starve(t, movingBroker)
+
+	s.save(t, "../../../internal/app/demo/recording.zip", steps, []recording.Snapshot{s.look(t, faultAt, 7*time.Minute)})
+}
+
+// starve lowers a broker's CPU quota until the broker has been slow for a while. The long period makes each wait long.
+func (s *shop) starve(t *testing.T, broker int32) {
+	dir, err := os.MkdirTemp("/sys/fs/cgroup/cpu", "kafka")
+	require.NoError(t, err)
+	set := func(file string, value int) {
+		require.NoError(t, os.WriteFile(dir+"/"+file, fmt.Append(nil, value), 0o644))
+	}
+	t.Cleanup(func() { set("cpu.cfs_quota_us", -1) })
+	set("cpu.cfs_period_us", 1_000_000)
+	set("cgroup.procs", s.cluster.PID(broker))
+	for _, microseconds := range []int{9000, 7500, 6000, 4500} { // an idle broker's needs depend on the machine
+		set("cpu.cfs_quota_us", microseconds)
+		time.Sleep(time.Minute) // a delay must last before it counts
+		answer := s.explain(t, fmt.Sprint("--broker=", broker))
+		if t.Log(answer); strings.Contains(answer, "runs out of CPU quota") {
+			time.Sleep(90 * time.Second) // a warning becomes an incident
+			return
+		}
+	}
+	t.Error("the broker has not become slow")
 }
 
 // demoCluster has three brokers with Kafka's default group timeouts. The pods authenticate as users named after their groups.

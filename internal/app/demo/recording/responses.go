@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"io/fs"
+	"slices"
+	"time"
 
 	"github.com/kraftside/kraftside/kafka"
 )
@@ -37,7 +39,21 @@ const (
 	Configs Kind = "configs"
 	// Rebalancing has the classic groups that Broker reports as rebalancing, as a map[string]*pipeline.Rebalancing.
 	Rebalancing Kind = "rebalancing"
+	// Signals has a signals.Reading of Broker as its Body.
+	Signals Kind = "signals"
+	// Disks has the readings.Disks of Broker as its Body.
+	Disks Kind = "disks"
+	// Traffic has the traffic.Watermarks of each leader as its Body, in a map by broker ID. There is one for each TrafficInterval.
+	Traffic Kind = "traffic"
 )
+
+// TrafficInterval is the time between two responses of the kind Traffic.
+const TrafficInterval = 15 * time.Second
+
+// Has reports whether the recording has a response of a kind.
+func (r *Recording) Has(kind Kind) bool {
+	return slices.ContainsFunc(r.Responses, func(one Response) bool { return one.Kind == kind })
+}
 
 func readResponses(files fs.FS) (all []Response, err error) {
 	content, err := ReadFile(files, ResponsesFile)

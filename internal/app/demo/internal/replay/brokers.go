@@ -5,10 +5,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/kraftside/kraftside/internal/app/demo/recording"
 	"github.com/kraftside/kraftside/internal/collect/lag"
+	"github.com/kraftside/kraftside/internal/collect/trafficwatch"
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/signals"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/replay/brokerconfig"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
@@ -99,11 +105,30 @@ func (b *brokers) take(r *recording.Response, p *pipeline.Pipeline) error {
 	case recording.ShareOffsets:
 		return decode(r, func(offsets []lag.ShareOffset) { b.shares[r.Group] = share{offsets, r.Error} })
 	case recording.Configs:
-		return decode(r, func(configs []brokerconfig.Config) { p.BrokerTold(r.Broker, configs) })
+		return decode(r, func(configs []brokerconfig.Config) {
+			// Other processes may now own the recorded addresses.
+			hasAddress := func(c brokerconfig.Config) bool { return strings.HasSuffix(c.Name, "listeners") }
+			p.BrokerTold(r.Broker, slices.DeleteFunc(configs, hasAddress))
+		})
 	case recording.Rebalancing:
 		return decode(r, func(groups map[string]*pipeline.Rebalancing) { p.CoordinatorTold(r.Broker, groups) })
+	case recording.Signals:
+		return decode(r, func(reading signals.Reading) { p.View().Readings.Publish(r.Broker, reading) })
+	case recording.Disks:
+		return decode(r, func(disks *readings.Disks) {
+			p.View().Readings.Update(r.Broker, func(n *readings.Node) { n.Disks = disks })
+		})
+	case recording.Traffic:
+		return decode(r, func(byLeader map[kafka.NodeID]*traffic.Watermarks) { addTraffic(p.View(), byLeader, r.At) })
 	}
 	return fmt.Errorf("unknown kind %q", r.Kind)
+}
+
+func addTraffic(v *pipeline.View, byLeader map[kafka.NodeID]*traffic.Watermarks, at int64) {
+	for leader, read := range byLeader {
+		v.Traffic.Add(v.Image.Topics(), leader, read, at)
+	}
+	v.Traffic.EndRound(trafficwatch.RoundOf(v, nil, at, recording.TrafficInterval))
 }
 
 // decode passes the body of r to use, unless it is invalid.

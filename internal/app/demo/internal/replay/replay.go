@@ -12,6 +12,8 @@ import (
 	"github.com/kraftside/kraftside/internal/app/demo/recording"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose"
+	"github.com/kraftside/kraftside/internal/facts/readings"
+	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/protocol/recordbatch"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/metadatalog"
@@ -43,6 +45,12 @@ type Replay struct {
 // covers the whole cluster.
 func New(r *recording.Recording, clusterID string, start time.Time, o pipeline.Options) (*Replay, error) {
 	o.NodeID, o.Scope = kafka.NoNode, pipeline.All
+	if r.Has(recording.Signals) {
+		o.Readings = readings.NewRegistry(kafka.NoNode)
+	}
+	if r.Has(recording.Traffic) {
+		o.Traffic = traffic.NewRegistry()
+	}
 	p, err := pipeline.New(o)
 	if err != nil {
 		return nil, err

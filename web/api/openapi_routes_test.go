@@ -217,7 +217,7 @@ func routes(s *schemas) []route {
 			description: "Without a parameter, the subject is the cluster.",
 			parameters: parameters{
 				brokerParameter, stringParameter("topic", "Select this topic."), clusterParameter,
-				queryParameter("detail", openapi3.NewBoolSchema().WithDefault(false), "Include `diskHistory` or `trafficHistory`."),
+				queryParameter("detail", openapi3.NewBoolSchema().WithDefault(false), "Include the fields that are present only on request."),
 				timeParameter("signalsAt", "Return the signals' means in the minute of this time. The diagnosis is still the present one."),
 				localParameter,
 			},
@@ -308,6 +308,7 @@ func routes(s *schemas) []route {
 				timeParameter("since", "The start of the period."),
 				timeParameter("until", "The end of the period. The default is a minute from now, for clock skew."),
 				stringParameter("group", "Include only this group."), matchParameter("group ID"),
+				stringParameter("search", "Include only the groups that have each of these words in their ID or `keywords`, in any case."),
 				positiveParameter("bytes", 8<<20, bytesParameter.Description), localParameter,
 			},
 			failures: invalid,

@@ -14,6 +14,8 @@ type Signal struct {
 	Value float64 `json:"value"`
 	// Limit is the value at which the broker runs out of the resource. It is absent if none is known.
 	Limit float64 `json:"limit,omitempty"`
+	// Floor is the value below which the signal is never abnormal.
+	Floor float64 `json:"floor"`
 	// Usual is the median of the last hour of normal values, or null in the first minutes.
 	Usual *float64 `json:"usual"`
 	// Others is the median value of the other brokers, or null if none is measured.
@@ -28,6 +30,19 @@ type Signal struct {
 	SourceValue float64 `json:"sourceValue,omitempty"`
 	// History holds up to an hour of values, oldest first.
 	History []SignalMinute `json:"history"`
+	// OthersHistory holds the other brokers' values in the minutes of [Signal.History] in which any was measured. It is present only on
+	// request.
+	OthersHistory []SignalRange `json:"othersHistory,omitempty"`
+}
+
+// SignalRange is the range of several brokers' means in one minute.
+type SignalRange struct {
+	// Start is the start of the minute.
+	Start Time `json:"start"`
+	// Low is the lowest mean.
+	Low float64 `json:"low"`
+	// High is the highest mean.
+	High float64 `json:"high"`
 }
 
 // SignalMinute is the mean of a signal in one minute.

@@ -1,5 +1,7 @@
 package api
 
+import "github.com/kraftside/kraftside/kafka"
+
 // Subject is what a finding or an incident is about, if that is not a group.
 type Subject struct {
 	// Kind is "broker", "topic" or "cluster". Later releases may add kinds.
@@ -44,6 +46,12 @@ type SubjectDiagnosis struct {
 	DiskHistory []DiskSpan `json:"diskHistory,omitempty"`
 	// TrafficHistory is present only on request, and only for a topic whose traffic is watched.
 	TrafficHistory *TrafficHistory `json:"trafficHistory,omitempty"`
+	// AffectedPartitions counts the partitions that have a replica on a broker, and that are offline or lack it in their ISR. It lists
+	// up to 50, offline ones first. It is present only on request, and only if there are any.
+	AffectedPartitions *PartitionCount `json:"affectedPartitions,omitempty"`
+	// LostOffsets lists the offsets of a topic that elections are known to have discarded in the last 30 min. It may be incomplete, and is
+	// present only on request.
+	LostOffsets []LostOffsets `json:"lostOffsets,omitempty"`
 	// Answer is what a reader needs to know first.
 	Answer Answer `json:"answer"`
 	// Document lays out [SubjectDiagnosis.Answer], without the groups that [Finding.AffectedGroups] lists.
@@ -54,4 +62,18 @@ type SubjectDiagnosis struct {
 	// Incidents lists the subject's incidents, latest start first.
 	Incidents []Incident `json:"incidents"`
 	Completeness
+}
+
+// LostOffsets is a range of offsets that a leader had accepted, and that the next leader lacks.
+type LostOffsets struct {
+	// Partition is the partition number.
+	Partition int32 `json:"partition"`
+	// Broker is the former leader.
+	Broker kafka.NodeID `json:"broker"`
+	// First is the first offset.
+	First int64 `json:"first"`
+	// Last is the last offset.
+	Last int64 `json:"last"`
+	// Committed is the number of its messages that were below the high watermark, so that no producer resends them.
+	Committed int64 `json:"committed"`
 }

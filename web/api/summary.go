@@ -29,7 +29,8 @@ type Summary struct {
 	// Health is critical or warning if the group has a problem, and unknown if some checks could not run. Otherwise it is
 	// healthy, or info if something about the group needs a remark. A group that a rule ignores is healthy or ignored.
 	Health string `json:"health,omitempty"`
-	// Keywords lists the subscribed topics, and the members' client IDs, instance IDs and hosts. It is present only on request.
+	// Keywords lists the topics that the group subscribes to or has offsets in, and the members' client IDs, instance IDs and hosts. It is
+	// present only on request.
 	Keywords []string `json:"keywords,omitempty"`
 	// Trend holds the peak lag in messages per minute, oldest first, for up to 15 minutes. -1 is unknown. It is present only on request.
 	Trend []int64 `json:"trend,omitempty"`

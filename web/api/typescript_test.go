@@ -25,7 +25,7 @@ func TestTypeScript(t *testing.T) {
 	all := declarations{}
 	for _, v := range []any{
 		api.Report{}, api.LagHistory{}, api.Status{}, api.Timeline{}, api.Explanation{}, api.Groups[api.Summary]{}, api.TopicList[api.Topic]{}, api.OneTopic{}, api.BrokerList{}, api.Whatif[api.Prediction]{}, whatif.Change{}, api.Error{},
-		api.Coverage{}, api.IncidentList{}, api.SubjectDiagnosis{},
+		api.Coverage{}, api.IncidentList{}, api.SubjectDiagnosis{}, api.EvidenceReport{}, api.RiskList{},
 	} {
 		all.typeOf(reflect.TypeOf(v))
 	}

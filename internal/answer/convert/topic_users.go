@@ -102,6 +102,16 @@ func namesInRange(names []string, first, last string) []string {
 	return names[from:end]
 }
 
+// Keywords returns the value of [api.Summary.Keywords].
+func (u *TopicUsers) Keywords(g *pipeline.Group) []string {
+	all := slices.Concat(g.SubscribedTopics, u.topicsWithOffsets(g, func(string) bool { return true }))
+	for _, m := range g.Members {
+		all = append(all, m.ClientID, m.InstanceID, m.ClientHost)
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(word string) bool { return word == "" })
+}
+
 // Use returns the value of [api.Group.UsesTopic], or "" if the group does not use the topic.
 func (u *TopicUsers) Use(g *pipeline.Group, topic string) string {
 	switch {

@@ -25,9 +25,9 @@ func mcpCommand(out *display.Output) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "mcp",
 		Short: "Serve read-only tools to an AI assistant (Model Context Protocol)",
-		Long: `mcp serves the tools status, evidence, explain, incidents, report, history, topics, groups, verify and whatif over
-standard input and output. They query the source that the flags select. With several targets, status, explain and incidents cover all of them
-unless the assistant chooses one. It cannot reach any other target.
+		Long: `mcp serves the tools status, evidence, explain, incidents, report, history, brokers, topics, groups, verify, risks
+and whatif over standard input and output. They query the source that the flags select. With several targets, status, explain and incidents
+cover all of them unless the assistant chooses one. It cannot reach any other target.
 
 A result has text and structured content of at most 32 KiB each. Both are marked as untrusted data, because Kafka's clients
 choose the names in them.

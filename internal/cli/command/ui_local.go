@@ -62,6 +62,7 @@ func (l *localRoutes) mount(page http.Handler) http.Handler {
 		}
 	})
 	mux.Handle("POST "+localPath+"explain", l.token.require(l.explain))
+	mux.Handle("POST "+localPath+"markdown", l.token.require(renderMarkdown))
 	return mux
 }
 
@@ -119,12 +120,24 @@ func (l *localRoutes) run(w http.ResponseWriter, r *http.Request, line []string)
 	}
 }
 
+// renderMarkdown renders a document that includes the application's side, which must not be sent to a sidecar.
+func renderMarkdown(w http.ResponseWriter, r *http.Request) {
+	const maxBytes = 4 << 20
+	var d api.Document
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBytes)).Decode(&d); err != nil {
+		refuse(w, http.StatusBadRequest, "badRequest", "the document cannot be read: "+err.Error())
+		return
+	}
+	respond(w, http.StatusOK, document.Markdown(&d))
+}
+
 // withRecordedPods lets the demo's web UI run explain --pods. server is the demo's own address, so the command reads the recorded pods
 // instead of the user's kubeconfig, and the route needs no token.
 func withRecordedPods(page http.Handler, server string) http.Handler {
 	l := newLocalRoutes(newUIToken(), nil, nil, nil, time.Now)
 	mux := http.NewServeMux()
 	mux.Handle("/", page)
+	mux.Handle("POST /-/markdown", web.ForThisHost(http.HandlerFunc(renderMarkdown)))
 	mux.Handle("GET /-/recorded-pods", web.ForThisHost(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		l.run(w, r, []string{"explain", "--output=json", "--pods", "--server=" + server})
 	})))

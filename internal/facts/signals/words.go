@@ -13,7 +13,7 @@ func (all Statuses) ToAPI() (out []api.Signal) {
 	for i := range all {
 		s := &all[i]
 		one := api.Signal{
-			Kind: string(s.Kind), Title: s.Title, Unit: string(s.Unit), Value: s.Level.Value, Limit: s.Level.Limit,
+			Kind: string(s.Kind), Title: s.Title, Unit: string(s.Unit), Value: s.Level.Value, Limit: s.Level.Limit, Floor: s.Floor,
 			Usual: s.Usual, Others: s.Others, AbnormalSince: api.TimeOf(s.AbnormalSince), AboveOthers: s.IsAboveOthers,
 			Source: s.Level.Source, SourceValue: s.Level.SourceValue, History: make([]api.SignalMinute, len(s.History)),
 		}

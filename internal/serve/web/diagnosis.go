@@ -64,7 +64,10 @@ func (s *Server) diagnosis(w http.ResponseWriter, r *http.Request) error {
 	switch wantsDetail := q.Get("detail") == "true"; {
 	case wantsDetail && id.Kind == subject.Broker:
 		d.DiskHistory = convert.DiskHistory(v.Readings.DiskHistory(id.NodeID()))
+		d.AffectedPartitions = convert.AffectedPartitions(v.Image, id.NodeID())
+		v.Readings.WithSignals(func(b *signals.Board) { b.AddOthersHistory(id.NodeID(), d.Signals) })
 	case wantsDetail && id.Kind == subject.Topic:
+		d.LostOffsets = convert.LostOffsets(v.Readings.Snapshot(now.UnixMilli()), id.Name, now.UnixMilli())
 		d.TrafficHistory = convert.TrafficHistory(v.Traffic.HistoryOf(id.Name, now.UnixMilli()), now.UnixMilli())
 	}
 	if t, isTopic := v.Image.Topics().ByName(id.Name); isTopic && id.Kind == subject.Topic {

@@ -3,7 +3,6 @@ package web
 import (
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/kraftside/kraftside/internal/answer/convert"
@@ -37,7 +36,7 @@ func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
 			one.UsesTopic = usesTopic
 			one.Health = describe.Health((&api.Group{Diagnosis: d, Ignored: one.Ignored, Lag: one.Lag}))
 			if q.Get("keywords") == "true" {
-				one.Keywords = keywordsOf(g)
+				one.Keywords = s.topicUsers(v).Keywords(g)
 			}
 			if one.Lag != nil && q.Get("trend") == "true" {
 				one.Trend = describe.PeaksPerMinute(one.Lag, convert.LagHistory(s.o.Lag().History(g.ID)))
@@ -47,15 +46,6 @@ func (s *Server) summaries(w http.ResponseWriter, r *http.Request) error {
 			}
 			return one, one.ReadAt
 		})
-}
-
-func keywordsOf(g *pipeline.Group) []string {
-	all := slices.Clone(g.SubscribedTopics)
-	for _, m := range g.Members {
-		all = append(all, m.ClientID, m.InstanceID, m.ClientHost)
-	}
-	slices.Sort(all)
-	return slices.DeleteFunc(slices.Compact(all), func(word string) bool { return word == "" })
 }
 
 // addSettings adds what groups.rules says about g.

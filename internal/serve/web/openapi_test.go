@@ -255,7 +255,7 @@ var recordedRequests = map[int][]string{
 		"/v1/evidence", "/v1/evidence?group=payments&markdown=true", "/v1/evidence?broker=2&at=2026-01-01T00:00:00Z", "/v1/evidence?topic=orders",
 		"/v1/coverage", "/v1/coverage?group=payments",
 		"/v1/changes?limit=1000", "/v1/changes?topic=returns&limit=1",
-		"/v1/timeline", "/v1/timeline?last=1m&group=mailer&match=.&until=2026-11-29T22:49:00Z",
+		"/v1/timeline", "/v1/timeline?last=1m&group=mailer&match=.&search=mail&until=2026-11-29T22:49:00Z",
 		"/v1/topics", "/v1/topics?match=^o", "/v1/topics/orders", "/v1/subscriptions?first=a&last=z",
 		`/v1/whatif [{"kind":"addPartitions","topic":"orders","partitions":12},{"kind":"deleteTopic","topic":"returns"}]`,
 		`/v1/whatif [{"kind":"reassign","plan":{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[2]}]}}]`,

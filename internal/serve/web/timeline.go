@@ -5,12 +5,15 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/kraftside/kraftside/internal/answer/convert"
 	"github.com/kraftside/kraftside/internal/serve/web/internal/timeline"
 	"github.com/kraftside/kraftside/internal/text/humanize"
+	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/web/api"
 )
 
@@ -34,6 +37,10 @@ func (s *Server) findTimeline(r *http.Request, q url.Values) (*api.Timeline, err
 		return nil, err
 	}
 	v := viewOf(r)
+	if words := strings.Fields(strings.ToLower(q.Get("search"))); len(words) > 0 {
+		selects, isFound := which.Selects, s.searching(v, words)
+		which.Selects = func(group string) bool { return selects(group) && isFound(group) }
+	}
 	asked := s.peers.get(aboutSelectedGroup(r, q), v, "/v1/timeline", q, bytes)
 	parts := []*api.Timeline{timeline.New(v, s.o.Tallies, which)}
 	parts[0].Completeness = convert.Completeness(v, now)
@@ -49,6 +56,22 @@ func (s *Server) findTimeline(r *http.Request, q url.Values) (*api.Timeline, err
 	out.Since, out.Until, out.Now = api.Time(which.Since), api.Time(which.Until), api.Time(now.UnixMilli())
 	roles.complete(&out.Completeness)
 	return out, nil
+}
+
+// searching returns a function that reports whether a group has each of some words, in lowercase, in its ID or its keywords.
+func (s *Server) searching(v *pipeline.View, words []string) func(group string) bool {
+	users, results := s.topicUsers(v), make(map[string]bool)
+	return func(id string) bool {
+		if _, isKnown := results[id]; !isKnown {
+			names := []string{id}
+			if g, exists := v.Group(id); exists {
+				names = append(names, users.Keywords(g)...)
+			}
+			text := strings.ToLower(strings.Join(names, " "))
+			results[id] = !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
+		}
+		return results[id]
+	}
 }
 
 func parseTimeline(q url.Values, now time.Time) (which timeline.Question, bytes int, err error) {

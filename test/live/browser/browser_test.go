@@ -6,8 +6,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"regexp"
@@ -23,21 +21,12 @@ import (
 	"github.com/kraftside/kraftside/test/harness/await"
 	"github.com/kraftside/kraftside/test/harness/jvm"
 	"github.com/kraftside/kraftside/test/harness/kraftsidebin"
+	"github.com/kraftside/kraftside/test/harness/playwright"
 	"github.com/kraftside/kraftside/test/harness/realkafka"
 	"github.com/kraftside/kraftside/test/harness/recorded"
 )
 
-// play runs a spec from internal/serve/ui/tests against the web UI at url. The spec can call next to advance the scenario.
-func play(t testing.TB, file, url string, next func()) {
-	chromium, err := exec.LookPath("chromium")
-	require.NoError(t, err, "install Chromium")
-	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { next() }))
-	defer hook.Close()
-	cmd := exec.CommandContext(t.Context(), "node_modules/.bin/playwright", "test", "-c", "tests", "--output", t.TempDir(), file+".spec.ts")
-	cmd.Dir, cmd.Stdout, cmd.Stderr = "../../../internal/serve/ui", os.Stdout, os.Stderr
-	cmd.Env = append(os.Environ(), "PAGE_URL="+url, "NEXT_URL="+hook.URL, "CHROMIUM="+chromium)
-	require.NoError(t, cmd.Run(), "make live SUITE=browser installs the dependencies")
-}
+var play = playwright.Play
 
 var pageURL = regexp.MustCompile(`http://127[0-9.:]+/`)
 
@@ -86,12 +75,20 @@ func TestApplication(t *testing.T) {
 	play(t, "application", pageURL.FindString(withToken), nil)
 }
 
+func TestRecording(t *testing.T) {
+	demo := func(flags ...string) string {
+		return serving(t, kraftsidebin.Path(t), append([]string{"demo", "--http.listen", "127.0.0.1:0", "--admin.listen="}, flags...)...)
+	}
+	t.Setenv("EARLY_URL", demo("--until", "7m"))
+	play(t, "recording", demo(), nil)
+}
+
 // BenchmarkPage takes the screenshots for docs/ui.md, and prints the measurements quoted in that document.
 func BenchmarkPage(b *testing.B) {
 	play(b, "pictures", sixGroups(b), nil)
 	play(b, "answer-picture", serving(b, kraftsidebin.SidecarPath(b), "demo", "--http.listen", "127.0.0.1:0", "--admin.listen="), nil)
 	b.Setenv("SCREENSHOT", "1")
-	playCluster(b)
+	playCluster(b, "cluster")
 	playSubjects(b)
 	play(b, "frames", large.serve(b), nil)
 }

@@ -15,10 +15,12 @@ import (
 	"github.com/kraftside/kraftside/test/harness/webtest"
 )
 
-func TestCluster(t *testing.T) { playCluster(t) }
+func TestCluster(t *testing.T) { playCluster(t, "cluster") }
+
+func TestVerdicts(t *testing.T) { playCluster(t, "verdicts") }
 
 // playCluster shows three combined nodes and a fourth broker, and then takes node 3 down.
-func playCluster(t testing.TB) {
+func playCluster(t testing.TB, spec string) {
 	c := webtest.New(t, pipeline.Options{NodeID: kafka.NoNode, Scope: pipeline.All})
 	write := func(records ...string) {
 		c.Metadata(records...)
@@ -46,7 +48,7 @@ func playCluster(t testing.TB) {
 		Access: web.Access{AllowAnonymous: true}, ClusterName: "prod",
 		ClusterID: func() string { return "MkU3OEVBNTcwNTJENDM2Qk" },
 	}
-	play(t, "cluster", behindProxy(t, c, o), func() {
+	play(t, spec, behindProxy(t, c, o), func() {
 		write(
 			`PartitionChangeRecord {"topicId":"$2","partitionId":0,"isr":[3]}`, // broker 4 fell behind first
 			`PartitionChangeRecord {"topicId":"$2","partitionId":0,"isr":[],"leader":-1,`+

@@ -23,9 +23,15 @@ export const href = (name: string, all: Params = {}) => `#/${name}${query(all)}`
 /** Returns the URL of the current view with some parameters changed. */
 export const here = (changed: Params) => href(view.value, { ...Object.fromEntries(params.value), ...changed });
 
+/** Changes parameters, so that Back undoes the change. */
+export function go(changed: Params) {
+  location.assign(here(changed));
+  hash.value = location.hash;
+}
+
 /** Changes parameters without adding a browser history entry. */
 export function amend(changed: Params) {
-  history.replaceState(null, "", here(changed));
+  history.replaceState(history.state, "", here(changed));
   hash.value = location.hash;
 }
 

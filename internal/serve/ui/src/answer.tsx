@@ -3,9 +3,9 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type * as api from "./api";
 import { manualHref } from "./manual";
-import { Badge, severityTone, type Tone } from "./parts";
+import { Badge, Lines, severityTone, type Tone } from "./parts";
 import { Victims } from "./victims";
-import { shown } from "./words";
+import { prose, shown } from "./words";
 
 export const stateTone = (state: string): Tone => (state === "ok" ? "good" : severityTone(state));
 
@@ -42,7 +42,7 @@ export function AnswerPanel({ document, figures = [], affected, tone, label = "A
   return (
     <section class={`answer ${tone ?? stateTone(state)}`} aria-label={label}>
       <div class="headline">
-        <p class="sentence">{shown(headline)}</p>
+        <p class="sentence">{prose(headline)}</p>
         {figures.length > 0 && (
           <dl class="figures">
             {figures.map((f) => (
@@ -97,9 +97,7 @@ const inOneParagraph = ({ headline, parts = [] }: api.Section) => [`${headline}.
 
 const Part = ({ paragraphs, quotes, command }: api.Part) => (
   <>
-    {paragraphs?.map((text) => (
-      <p key={text}>{shown(text)}</p>
-    ))}
+    <Lines of={paragraphs ?? []} />
     {quotes?.map((line) => (
       <blockquote key={line}>{shown(line)}</blockquote>
     ))}
@@ -121,7 +119,20 @@ export function Command({ text }: { text: string }) {
   };
   return (
     <div class="command">
-      <code>{shown(text)}</code>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls if a word is wider than the screen */}
+      <code tabIndex={0}>
+        {shown(text)
+          .split(/(\s+)/)
+          .map((word, n) =>
+            n % 2 ? (
+              word
+            ) : (
+              <span key={n} class="unbroken">
+                {word}
+              </span>
+            ),
+          )}
+      </code>
       <button
         type="button"
         aria-live="polite"

@@ -417,6 +417,40 @@ export interface Evidence {
   polled?: Polled;
 }
 
+export interface EvidenceProblem {
+  subject?: Subject;
+  group?: string;
+  kind: string;
+  severity: string;
+  headline: string;
+  since?: string;
+  end?: string;
+  incident?: string;
+  rows: Array<EvidenceRow>;
+}
+
+export interface EvidenceReport {
+  subject?: Subject;
+  group?: string;
+  since: string;
+  until: string;
+  past?: boolean;
+  maxWords: number;
+  problems: Array<EvidenceProblem>;
+  moreProblems?: number;
+  rows: Array<EvidenceRow>;
+  moreRows?: number;
+  normal: Array<string>;
+  notSeen: Array<string>;
+  document?: Document;
+  markdown?: string;
+  missing: Array<Missing>;
+  loading?: Array<Loading>;
+  offsetsPartitions: Array<number>;
+  notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
+}
+
 export interface EvidenceRow {
   id: string;
   kind: string;
@@ -489,6 +523,11 @@ export interface Finding {
 export interface FindingID {
   subject: Subject;
   kind: string;
+}
+
+export interface FixStep {
+  text: string;
+  command?: string;
 }
 
 export interface Framework {
@@ -866,6 +905,14 @@ export interface LongPause {
   topic: string;
   pauseMs: number;
   retentionMs: number;
+}
+
+export interface LostOffsets {
+  partition: number;
+  broker: number;
+  first: number;
+  last: number;
+  committed: number;
 }
 
 export interface Member {
@@ -1367,10 +1414,41 @@ export interface ResetEffect {
   isBound?: boolean;
 }
 
+export interface Risk {
+  kind: string;
+  summary: string;
+  trigger: string;
+  effect: string;
+  count: number;
+  topics?: Array<string>;
+  groups?: Array<string>;
+  brokers?: Array<number>;
+  fix: RiskFix;
+}
+
 export interface RiskFacts {
   pauses?: Array<LongPause>;
   expiringGroups?: Array<string>;
   settings?: Array<BrokerSettings>;
+}
+
+export interface RiskFix {
+  steps: Array<FixStep>;
+  file?: string;
+  reassignment?: unknown;
+  safety?: Safety;
+}
+
+export interface RiskList {
+  risks: Array<Risk>;
+  accepted: number;
+  notChecked?: Array<string>;
+  facts?: RiskFacts;
+  missing: Array<Missing>;
+  loading?: Array<Loading>;
+  offsetsPartitions: Array<number>;
+  notCurrent?: Array<NotCurrent>;
+  polledMetadata?: Polled;
 }
 
 export interface Safety {
@@ -1410,6 +1488,7 @@ export interface Signal {
   unit: string;
   value: number;
   limit?: number;
+  floor: number;
   usual: number | null;
   others: number | null;
   abnormalSince: string | null;
@@ -1417,11 +1496,18 @@ export interface Signal {
   source?: string;
   sourceValue?: number;
   history: Array<SignalMinute>;
+  othersHistory?: Array<SignalRange>;
 }
 
 export interface SignalMinute {
   start: string;
   mean: number;
+}
+
+export interface SignalRange {
+  start: string;
+  low: number;
+  high: number;
 }
 
 export interface SilentTopics {
@@ -1519,6 +1605,8 @@ export interface SubjectDiagnosis {
   signals?: Array<Signal>;
   diskHistory?: Array<DiskSpan>;
   trafficHistory?: TrafficHistory;
+  affectedPartitions?: PartitionCount;
+  lostOffsets?: Array<LostOffsets>;
   answer: Answer;
   document: Document;
   diagnosis: Diagnosis;

@@ -41,3 +41,13 @@ export async function explainWithRecordedPods(group: string): Promise<api.Docume
 }
 
 export const explainWithLog = (group: string, log: Blob) => explain({ group, log: 1 }, log);
+
+/** Renders a document on the user's machine, because the application's side must not reach a sidecar. */
+export async function markdownOf(document: api.Document): Promise<string> {
+  const body = new Blob([JSON.stringify(document)]);
+  if (localToken.peek()) return post("markdown", localToken.peek(), body);
+  return (await fetchWithToken("-/markdown", { method: "POST", body })).json();
+}
+
+/** For each group, the displayed answer that includes the application's side. A copy must name the same cause. */
+export const shownAnswers = new Map<string, api.Section>();

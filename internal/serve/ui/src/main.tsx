@@ -3,12 +3,15 @@ import { type FunctionComponent, render } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { href, isOverview, param, target, view } from "./address";
 import type * as api from "./api";
+import { restorePosition } from "./history";
 import { type Answer, listening, useAnswer } from "./live";
 import { signIn } from "./local";
 import { Manual } from "./manual";
+import { Outage } from "./outage";
 import { Badge, NotCurrent, Title } from "./parts";
 import { dark, utc } from "./preferences";
 import { ask, needsLocalToken, needsToken, token } from "./server";
+import { noteCondition } from "./verdict";
 import { Broker } from "./views/broker";
 import { Cluster } from "./views/cluster";
 import { Clusters, Switcher } from "./views/clusters";
@@ -18,6 +21,7 @@ import { Groups } from "./views/groups";
 import { Incident } from "./views/incident";
 import { Incidents } from "./views/incidents";
 import { Rebalance } from "./views/rebalance";
+import { Risks } from "./views/risks";
 import { Sidecars } from "./views/sidecars";
 import { Start } from "./views/start";
 import { Topic } from "./views/topic";
@@ -31,6 +35,7 @@ const tabs: Record<string, Record<string, FunctionComponent<{ status: Answer<api
   Groups: { groups: Groups, group: Group },
   Incidents: { incidents: Incidents, incident: Incident },
   Topics: { topics: Topics, topic: Topic },
+  Risks: { risks: Risks },
   "What if": { whatif: Whatif },
   Cluster: { cluster: Cluster, broker: Broker },
   Instances: { sidecars: Sidecars },
@@ -49,13 +54,15 @@ function Page() {
     if (last.current === subject) return;
     last.current = subject;
     main.current?.focus({ preventScroll: true });
-    scrollTo(0, 0);
   }, [subject]);
+  useEffect(restorePosition, [subject]);
+  useEffect(() => noteCondition(status.value), [status.value]);
   return (
     <>
       <Header status={status} />
-      <main ref={main} tabIndex={-1}>
+      <main ref={main} tabIndex={-1} class={status.error && "outdated"}>
         <NotCurrent notCurrent={status.value?.notCurrent} />
+        <Outage />
         <View key={subject} status={status} />
       </main>
     </>

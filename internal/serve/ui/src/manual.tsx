@@ -5,6 +5,7 @@ import { useEffect } from "preact/hooks";
 import { href, param } from "./address";
 import { useAnswer } from "./live";
 import { Title } from "./parts";
+import { describeFailure, isOutage, Refusal, refusal } from "./server";
 
 const slug = (heading: string) =>
   heading
@@ -20,7 +21,7 @@ export function Manual() {
     [name],
     async () => {
       const response = await fetch(`manual?${new URLSearchParams({ page: name })}`);
-      if (!response.ok) throw new Error("The manual has no such page.");
+      if (!response.ok) throw response.status === 404 ? new Refusal(404, "The manual has no such page") : await refusal(response);
       return Lexer.lex(await response.text());
     },
     "once",
@@ -34,7 +35,7 @@ export function Manual() {
       <Title text={title && "text" in title ? title.text.replaceAll("`", "") : "Manual"}>
         {name !== "README.md" && <a href={href("manual")}>Contents</a>}
       </Title>
-      {error && <p role="alert">{error.message}</p>}
+      {error && !isOutage(error) && <p role="alert">{describeFailure(error)}.</p>}
       {value && (
         <article class="card manual">
           {render(
@@ -60,7 +61,7 @@ function render(tokens: Token[] | undefined, page: string): ComponentChildren {
     const inner = "tokens" in token && token.tokens ? render(token.tokens, page) : "text" in token && token.text;
     switch (token.type) {
       case "heading":
-        return h(`h${token.depth}`, { key, id: slug(token.text) }, inner);
+        return h(`h${token.depth}`, { key, id: slug(token.text.replace(/^<a [^>]*><\/a>/, "")) }, inner);
       case "paragraph":
         return h("p", { key }, inner);
       case "strong":
@@ -91,7 +92,10 @@ function render(tokens: Token[] | undefined, page: string): ComponentChildren {
         const body = token.rows.map((cells, key) => row(cells, "td", key));
         return h("div", { key, class: "scrolls", tabIndex: 0 }, h("table", {}, h("tbody", {}, row(token.header, "th", -1), body)));
       }
-      case "html":
+      case "html": {
+        const id = /^<a id="([^"]+)"/.exec(token.text)?.[1];
+        return id && h("span", { key, id });
+      }
       case "image":
         return null;
       default:

@@ -3,9 +3,10 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { amend, href, param } from "./address";
 import type * as api from "./api";
+import { useRemembered } from "./history";
 import type { Answer } from "./live";
-import { describeFailure, Refusal } from "./server";
-import { count, dated, kindName, lagState, named, number, second, shown, span } from "./words";
+import { describeFailure, isOutage, Refusal } from "./server";
+import { count, dated, kindName, lagState, named, number, prose, second, shown, span } from "./words";
 
 export type Tone = "good" | "warn" | "bad" | "plain";
 
@@ -27,10 +28,38 @@ export const Labels = ({ of }: { of: { labels?: Record<string, string> } }) => (
 export const GroupLink = ({ id }: { id: string }) => <a href={href("group", { id })}>{named(id)}</a>;
 export const BrokerLink = ({ id }: { id: number }) => <a href={href("broker", { id })}>broker {id}</a>;
 export const TopicLink = ({ name }: { name: string }) => <a href={href("topic", { name })}>{named(name)}</a>;
+
+/** Names the listed partitions, each as a link to its topic. */
+export const Places = ({ count: total, first }: api.PartitionCount) => (
+  <span>
+    {first.map((p, n) => (
+      <span key={n}>
+        {n > 0 && ", "}
+        <a href={href("topic", { name: p.topic })}>
+          {shown(p.topic)}-{p.partition}
+        </a>
+      </span>
+    ))}
+    {total > first.length && ` and ${count(total - first.length, "other")}`}
+  </span>
+);
+
+/** Keeps a line break after a hyphen from splitting a flag or the name of a script. */
+const withWholeFlags = (text: string) =>
+  text.split(/((?<= )--[a-z-]{1,30}|\bkafka-[a-z-]{1,30}\.sh)/).map((part, n) =>
+    n % 2 ? (
+      <span key={n} class="unbroken">
+        {part}
+      </span>
+    ) : (
+      part
+    ),
+  );
+
 export const Lines = ({ of }: { of: string[] }) => (
   <>
     {of.map((line) => (
-      <p key={line}>{shown(line)}</p>
+      <p key={line}>{withWholeFlags(prose(line))}</p>
     ))}
   </>
 );
@@ -56,7 +85,7 @@ export const Card = (p: { title: string; children: ComponentChildren }) => (
 
 /** A folded section. Its content is rendered only while it is open. */
 export function Fold(p: { title: string; count?: number; open?: boolean; children: () => ComponentChildren }) {
-  const [isOpen, setOpen] = useState(p.open);
+  const [isOpen, setOpen] = useRemembered(`fold ${p.title}`, p.open);
   return (
     <details class="fold" open={isOpen} onToggle={(e) => setOpen(e.currentTarget.open)}>
       <summary>
@@ -104,17 +133,19 @@ export function NotCurrent({ notCurrent = [] }: Partial<Completeness>) {
   );
 }
 
-/** Renders a response, preceded by any error or incompleteness notice. */
+/** Renders a response, preceded by a notice if it was refused or is incomplete. An outage has its own banner. */
 export function Answered<T extends Partial<Completeness>>(p: { answer: Answer<T>; children: (value: T) => ComponentChildren }) {
   const { value, error } = p.answer;
   return (
     <>
-      {error && (
-        <p class="notice bad" role="alert">
-          {describeFailure(error)}. {value && "Showing the last successful response."}
-        </p>
+      {error instanceof Refusal && !isOutage(error) && (
+        <>
+          <p class="notice bad" role="alert">
+            {describeFailure(error)}.
+          </p>
+          <Lines of={error.details} />
+        </>
       )}
-      {error instanceof Refusal && <Lines of={error.details} />}
       {value && incomplete(value) && <Lacking {...value} />}
       {value
         ? p.children(value)
@@ -140,6 +171,9 @@ function Lacking({ missing = [], loading = [] }: Partial<Completeness>) {
     </div>
   );
 }
+
+/** Returns the words in the search box, in lowercase. */
+export const searchedWords = () => param("q")?.toLowerCase().match(/\S+/g) ?? [];
 
 /** A search box bound to the URL parameter q. Updates are debounced because they may trigger a request. */
 export function Search({ label }: { label: string }) {

@@ -15,3 +15,9 @@ export const dark = remembered("kraftside.dark", matchMedia("(prefers-color-sche
 
 /** Returns the offset of the selected time zone, in minutes. */
 export const utcOffset = () => (utc.peek() ? 0 : -new Date().getTimezoneOffset());
+
+const narrow = matchMedia("(width < 40rem)");
+export const isPhone = signal(narrow.matches);
+narrow.addEventListener("change", () => {
+  isPhone.value = narrow.matches;
+});

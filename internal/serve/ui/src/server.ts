@@ -30,6 +30,9 @@ export class Refusal extends Error {
 /** Words the failure of a request, without a final period. A browser's own errors mean nothing to the user. */
 export const describeFailure = (error: unknown) => (error instanceof Refusal ? shown(error.message) : "kraftside is not responding");
 
+/** Reports whether a request has failed because of the server or the network, so that the same request may succeed later. */
+export const isOutage = (error: unknown) => !(error instanceof Refusal) || error.status >= 500;
+
 export async function refusal(response: Response): Promise<Refusal> {
   const said: api.Error | undefined = await response.json().catch(() => undefined);
   return new Refusal(response.status, said?.error?.message ?? `the server responded with status ${response.status}`, said?.error?.details);
@@ -85,7 +88,7 @@ export async function explain(group: string, id?: string, epoch?: string): Promi
 export const literal = (text: string) => text.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&");
 
 /** Returns a case-insensitive regular expression that matches the text literally. */
-export const containing = (text?: string) => (text ? `(?i)${literal(text)}` : undefined);
+export const containing = (text = "") => (text.trim() ? `(?i)${literal(text.trim())}` : undefined);
 
 /** Returns a regular expression that matches only the given names. It omits very long names, which would not fit into a URL. */
 export function exactly(names: string[]): string {

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useRemembered } from "./history";
 import { sortedBy } from "./sorting";
 import { number } from "./words";
 
@@ -21,8 +21,8 @@ interface Props<T> {
 }
 
 export function Table<T>(p: Props<T>) {
-  const [most, setMost] = useState(rowsAtOnce);
-  const [order, setOrder] = useState<{ by: string; descending: boolean }>();
+  const [most, setMost] = useRemembered(`rows of ${p.label}`, rowsAtOnce);
+  const [order, setOrder] = useRemembered<{ by: string; descending: boolean } | undefined>(`order of ${p.label}`, undefined);
   const columns = Object.entries(p.columns);
   const key = order && (p.keys?.[order.by] ?? p.columns[order.by]);
   const rows = key ? sortedBy(p.rows, key, order.descending) : p.rows;

@@ -39,10 +39,27 @@ export function stamp(at: number | string): string {
 export const clock = (at: number | string) => stamp(at).slice(11, 19);
 export const dated = (at: number | string) => stamp(at).slice(0, 19);
 
+/** Reads a time as dated writes it, with or without seconds. It returns undefined for any other text. */
+export function parseDated(text: string): string | undefined {
+  if (!/^\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?$/.test(text)) return undefined;
+  return new Date(text.replace(" ", "T") + (utc.value ? "Z" : "")).toJSON() ?? undefined;
+}
+
 const escaped = (codeUnit: string) => `\\u${codeUnit.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
 
 /** Escapes invisible and bidirectional control characters in untrusted text, in the notation of the command line. */
 export const shown = (text: string) => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{DI}]/gu, (c) => c.split("").map(escaped).join(""));
+
+const inUTC = /\b(\d{4}-\d\d-\d\d)(?: (\d\d:\d\d:\d\d) UTC(?![+-]\d)|T(\d\d:\d\d:\d\d)Z)/g;
+
+/** Converts the times in kraftside's own sentences to the selected zone, because stored sentences use UTC. */
+export const inZone = (text: string) =>
+  text.replace(inUTC, (whole, date, time, isoTime) => {
+    const at = Date.parse(`${date}T${time ?? isoTime}Z`);
+    return Number.isNaN(at) ? whole : `${dated(at)} ${zoneName(new Date(at))}`;
+  });
+
+export const prose = (text: string) => inZone(shown(text));
 
 export const named = (name: string) => (name.trim() ? shown(name) : `"${shown(name)}"`);
 
@@ -96,8 +113,8 @@ export const host = (address: string) => shown(address.replace(/^\//, ""));
 export const shellWord = (name: string) => (/^[\w@%+=:,./][\w@%+=:,./-]*$/.test(name) ? name : `'${shown(name).replaceAll("'", `'\\''`)}'`);
 
 /** Names the selected time zone as the server does: UTC+01:00. */
-export function zoneName(): string {
-  const offset = utc.value ? 0 : -new Date().getTimezoneOffset();
+export function zoneName(at = new Date()): string {
+  const offset = utc.value ? 0 : -at.getTimezoneOffset();
   const digits = (n: number) => String(Math.floor(n)).padStart(2, "0");
   return offset ? `UTC${offset < 0 ? "-" : "+"}${digits(Math.abs(offset) / 60)}:${digits(Math.abs(offset) % 60)}` : "UTC";
 }

@@ -13,7 +13,7 @@ test("without the token, the web UI shows nothing until the printed URL is opene
   await page.goto(group);
   await says(page, "Open the URL that kraftside ui printed");
   await accessible(page);
-  expect((await request.post("-/local/explain?group=billing")).status()).toBe(401);
+  for (const path of ["-/local/explain?group=billing", "-/local/markdown"]) expect((await request.post(path)).status()).toBe(401);
   for (const path of ["v1/groups", "v1/events", "metrics", "-/recorded-pods?group=billing"])
     expect((await request.get(path)).status()).toBe(401);
 
@@ -85,7 +85,7 @@ test("an incident's story has the members' departures, and the chart marks its o
 test("deleting the topic of a stopped group destroys its messages", async ({ page }) => {
   await signIn(page);
   await page.goto('#/whatif?plan=[{"kind":"deleteTopic","topic":"invoices"}]');
-  await says(page, /Deleting topic invoices destroys unconsumed messages.*billing: 178 messages/);
+  await says(page, /Deleting topic invoices destroys unconsumed messages.*billing: 255 messages/);
   await accessible(page);
 });
 
@@ -95,7 +95,7 @@ test("the demo names the crash loop and the deleted ACL without a token", async 
   await says(page, crashLoop);
   await link(page, "billing").click();
   await expect(answer(page)).toContainText(crashLoop);
-  await expect(page.getByRole("table", { name: "Attempts" }).locator("tbody tr")).toHaveText([/10.244.0.5.*5 min 24 s/, /10.244.0.7/]);
+  await expect(page.getByRole("table", { name: "Attempts" }).locator("tbody tr")).toHaveText([/10.244.0.5.*5 min 24 s/, /10.244.0.6/]);
   await expect(page.locator(".cause-label")).toHaveCount(0); // the ACL was deleted a minute before billing stopped
   await accessible(page);
   await link(page, "Incidents").click();

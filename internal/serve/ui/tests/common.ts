@@ -55,6 +55,8 @@ export const views = {
   topics: ["#/topics", "orders-eu"],
   topic: ["#/topic?name=orders", "not registered"],
   whatif: ['#/whatif?plan=[{"kind":"addPartitions","topic":"orders","partitions":6}]', "4 will rebalance"],
+  risks: ["#/risks", "Is the fix safe?"],
+  evidence: ["#/evidence", "Copy evidence"],
   cluster: ["#/cluster", "Safe to restart?"],
   broker: ["#/broker?id=2", "Can I restart broker 2?"],
   sidecars: ["#/sidecars", "whole cluster"],
@@ -76,4 +78,22 @@ export async function pictures(page: Page, name: string, text: string | RegExp) 
     await page.screenshot({ path: `../../../bin/last-night/${name}-${colorScheme}-${width}.png`, fullPage: true });
     await accessible(page);
   }
+}
+
+/** Makes the server unreachable, and returns a function that brings it back. */
+export async function stopServer(page: Page): Promise<() => Promise<void>> {
+  await page.route("**/v1/**", (route) => route.abort());
+  return () => page.unroute("**/v1/**");
+}
+
+export const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
+
+export const whatif = (...changes: object[]) => `#/whatif?${new URLSearchParams({ plan: JSON.stringify(changes) })}`;
+
+/** Saves a screenshot in bin/gallery once the view has loaded, and checks it for accessibility. */
+export async function save(page: Page, name: string) {
+  await page.mouse.move(0, 0);
+  await expect(page.locator("main")).not.toContainText("Loading");
+  await page.screenshot({ path: `../../../bin/gallery/${name}.png`, fullPage: true });
+  await accessible(page);
 }

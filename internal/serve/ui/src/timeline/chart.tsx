@@ -8,7 +8,7 @@ import { stamp } from "../words";
 import { Crosshair, CursorTime, tracking } from "./crosshair";
 import { listen, type Move } from "./gestures";
 import { CauseLane, causesIn } from "./incident-causes";
-import { ChangeLane, Lane, laneHeight, type Scale } from "./lanes";
+import { ChangeLane, Lane, laneHeight, middleOf, type Scale } from "./lanes";
 import { barsOf, type Change, lanesOf, type Mark, marksOf } from "./marks";
 import type { Period } from "./period";
 import { type Plot, PlotLane } from "./plot";
@@ -32,11 +32,11 @@ export interface Content {
 /** The height of the lanes for outages, incidents and causes, in pixels. It must match the style sheet. */
 const thinLaneHeight = 28;
 
-export function Chart(p: Content & { period: Period; move: Move }) {
+export function Chart(p: Content & { period: Period; move: Move; isSearched: boolean }) {
   const lanes = useMemo(() => lanesOf(p.timeline), [p.timeline]);
   const { chart, axis, width, top, height, measure } = useViewport(p.move);
   const scale = { period: p.period, width };
-  const [first, end] = [Math.max(0, Math.floor(top / laneHeight) - spare), Math.ceil((top + height) / laneHeight) + spare];
+  const [first, end] = [Math.max(0, Math.floor(top / laneHeight()) - spare), Math.ceil((top + height) / laneHeight()) + spare];
   const chosen = pointed.value?.changes ?? p.chosen;
   const lit = useMemo(() => new Set(chosen.flatMap((c) => c.setOff.map((s) => s.rebalance.id))), [chosen]);
   const [flags, causes] = [marksOf(p.changes, p.period, width), causesIn(p.changes, scale)];
@@ -65,7 +65,7 @@ export function Chart(p: Content & { period: Period; move: Move }) {
           <ChangeLane marks={flags} chosen={chosen} />
           {causes.length > 0 && <CauseLane {...scale} marks={causes} />}
         </div>
-        <div class="lanes" style={{ height: `${(isEmpty ? 1 : lanes.length) * laneHeight}px` }}>
+        <div class="lanes" style={{ height: `${(isEmpty ? 1 : lanes.length) * laneHeight()}px` }}>
           <svg aria-hidden="true" style={{ top: `${top}px`, height: `min(${height}px, 100% - ${top}px)` }}>
             <Grid {...scale} timeline={p.timeline} />
             <path class="links" d={links(chosen, flags, scale, top, inSight)} />
@@ -87,7 +87,9 @@ export function Chart(p: Content & { period: Period; move: Move }) {
             <path d={causeLinks(causes, scale, top, inSight)} />
           </svg>
           {isEmpty && (
-            <p class="dim">{lacks(p.timeline) ? "No known incidents or rebalances" : "No incidents or rebalances"} in this period.</p>
+            <p class="dim">
+              No {lacks(p.timeline) && "known "}group {p.isSearched && "that matches "}has an incident or a rebalance in this period.
+            </p>
           )}
         </div>
         {p.plots.map((plot, n) => (
@@ -177,9 +179,7 @@ function links(changes: Change[], flags: Mark<Change>[], scale: Scale, top: numb
   const x = scaleOf(scale).clamp(true);
   const paths = changes.flatMap((c) => {
     const from = 1 + (flags.find((f) => f.from <= c.from && c.to <= f.to)?.left ?? x(c.from));
-    return c.setOff
-      .filter((s) => inSight(s.lane))
-      .map((s) => `M${from},0V${(s.lane + 0.5) * laneHeight - top}H${x(Date.parse(s.rebalance.from))}`);
+    return c.setOff.filter((s) => inSight(s.lane)).map((s) => `M${from},0V${middleOf(s.lane) - top}H${x(Date.parse(s.rebalance.from))}`);
   });
   return paths.join("");
 }
@@ -192,7 +192,7 @@ function causeLinks(causes: Mark<Change>[], scale: Scale, top: number, inSight: 
       .flatMap((c) => c.caused)
       .map(({ incident, lane }) =>
         lane !== undefined && inSight(lane)
-          ? `M${x(from)},0V${(lane + 0.5) * laneHeight - top}H${x(Date.parse(incident.start))}m-2,0a2,2 0 0 0 4,0a2,2 0 0 0 -4,0`
+          ? `M${x(from)},0V${middleOf(lane) - top}H${x(Date.parse(incident.start))}m-2,0a2,2 0 0 0 4,0a2,2 0 0 0 -4,0`
           : "",
       ),
   );

@@ -1,5 +1,6 @@
 // The changes that caused incidents, each with a label and a link.
 import { Lines, severityTone } from "../parts";
+import { isPhone } from "../preferences";
 import { subjectName } from "../subject";
 import { incidentHref, problemOf } from "../views/incidents";
 import { clock } from "../words";
@@ -39,14 +40,18 @@ function Cause({ mark, x, width, room }: { mark: Mark<Change>; x: number; width:
   const [first] = incidents;
   const text = mark.items.map(summaryOf).join("; ");
   const isFlipped = room.right < 7 * text.length && room.left > room.right; // a character is about 7 pixels wide
+  const place = isFlipped
+    ? { right: `${width - x - 1}px`, maxWidth: `${room.left}px` }
+    : { left: `${x - 1}px`, maxWidth: `${room.right}px` };
   const lines = [`${clock(mark.from)} ${text}`, ...incidents.slice(0, 5).map((i) => `→ ${subjectName(i)}: ${problemOf(i)}`)];
   return (
     <a
       class={`cause-label ${incidents.some((i) => i.ongoing) ? severityTone(first?.severity) : "plain"}${isFlipped ? " flipped" : ""}`}
       href={first && incidents.length === 1 ? incidentHref(first) : choosing(mark)}
-      style={isFlipped ? { right: `${width - x - 1}px`, maxWidth: `${room.left}px` } : { left: `${x - 1}px`, maxWidth: `${room.right}px` }}
+      style={isPhone.value ? undefined : place}
       {...pointable(() => <Lines of={lines} />, mark.items)}
     >
+      {isPhone.value && `${clock(mark.from)} `}
       {text}
     </a>
   );

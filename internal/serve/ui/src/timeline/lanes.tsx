@@ -2,6 +2,7 @@ import { useMemo } from "preact/hooks";
 import { here, href } from "../address";
 import type * as api from "../api";
 import { GroupLink, Lines, severityTone } from "../parts";
+import { isPhone } from "../preferences";
 import { problemOf } from "../views/incidents";
 import { clock, count, minute, named, shown, spaced, span } from "../words";
 import { hueOf } from "./causes";
@@ -10,8 +11,13 @@ import { inAddress, type Period, shortest, zoomed } from "./period";
 import { Bands, spanOfIncident } from "./spans";
 import { effectOf, pointable, Sentence, summaryOf } from "./tip";
 
-/** The lane height in pixels. It must match the style sheet. */
-export const laneHeight = 40;
+/** The height of a lane's track in pixels. It must match the style sheet, as must the height of a label above it. */
+const trackHeight = 40;
+
+export const laneHeight = () => (isPhone.value ? trackHeight + 20 : trackHeight);
+
+/** Returns the y coordinate of the middle of a lane's track. */
+export const middleOf = (lane: number) => (lane + 1) * laneHeight() - trackHeight / 2;
 
 export interface Scale {
   period: Period;
@@ -25,9 +31,9 @@ export function Lane(p: Scale & { lane: GroupLane; index: number; of: number; ti
   const [worst] = incidents;
   const bars = useMemo(() => barsOf(p.lane, p.timeline), [p.lane, p.timeline]);
   return (
-    <li class="lane" style={{ top: `${p.index * laneHeight}px` }} aria-posinset={p.index + 1} aria-setsize={p.of}>
+    <li class="lane" style={{ top: `${p.index * laneHeight()}px` }} aria-posinset={p.index + 1} aria-setsize={p.of}>
       <div class="label">
-        <GroupLink id={group} />
+        <LaneName group={group} />
         {worst ? (
           <small class={worst.ongoing ? `toned ${severityTone(worst.severity)}` : undefined}>
             {worst.ongoing ? "" : "was "}
@@ -53,6 +59,20 @@ export function Lane(p: Scale & { lane: GroupLane; index: number; of: number; ti
         )}
       </div>
     </li>
+  );
+}
+
+const [longName, keptEnd] = [28, 10];
+
+/** A long name is cut in the middle, because such names often differ only at their end. */
+function LaneName({ group }: { group: string }) {
+  const characters = [...named(group)];
+  if (characters.length < longName) return <GroupLink id={group} />;
+  return (
+    <a class="long" href={href("group", { id: group })} title={named(group)} aria-label={named(group)}>
+      <span>{characters.slice(0, -keptEnd).join("")}</span>
+      <span>{characters.slice(-keptEnd).join("")}</span>
+    </a>
   );
 }
 

@@ -102,7 +102,7 @@ function causeOf(i: api.Incident, byTime: Map<string, Change[]>, outages: api.Br
     const overlaps = outage && (!outage.until || Date.parse(outage.until) >= Date.parse(i.start));
     return overlaps ? changeAt(outage.from) : undefined;
   }
-  if (!i.cause) return undefined;
+  if (!i.cause || i.subject) return undefined; // a broker's diagnosis mentions its last change, whatever the cause
   const times = i.finding.parts?.flatMap((part) => (part.role === "why" ? (part.times ?? []) : [])) ?? [];
   return times.flatMap(({ at }) => (isInTime(at) && changeAt(at)) || [])[0];
 }

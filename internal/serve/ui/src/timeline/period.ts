@@ -53,3 +53,10 @@ export function zoomed({ from, to }: Period, times: number, around = 0.5): Perio
   const still = from + around * (to - from);
   return { from: still - around * length, to: still + (1 - around) * length };
 }
+
+/** Shifts the result of a zoom, so that a time that was in view stays there. A pan may leave it. */
+export function keepingInView(before: Period, after: Period, at?: number): Period {
+  const times = (after.to - after.from) / (before.to - before.from);
+  if (at === undefined || at < before.from || at > before.to || times > 0.999) return after;
+  return zoomed(before, times, (at - before.from) / (before.to - before.from));
+}

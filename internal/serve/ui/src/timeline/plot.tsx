@@ -15,8 +15,8 @@ export interface Point extends Period {
 }
 
 export interface Series {
-  /** A reference is not a measurement, so it does not fill a gap. */
-  kind: "value" | "produced" | "range" | "reference";
+  /** A reference and the others are not measurements of the subject, so they do not fill a gap. */
+  kind: "value" | "produced" | "range" | "reference" | "others";
   name?: string;
   steps: Point[];
 }
@@ -50,13 +50,10 @@ export function PlotLane({ plot, isFirst, bars, incidents, now, ticks, period, w
   const x = (at: number) => Math.min(Math.max((at - period.from) / (period.to - period.from), 0), 1) * width;
   const isInside = (at: number) => period.from <= at && at <= period.to;
   const series = plot.series.map((s) => ({ ...s, steps: s.steps.filter((step) => step.to > period.from && step.from < period.to) }));
-  const measured = series.flatMap((s) => (s.kind === "reference" ? [] : s.steps)).sort((a, b) => a.from - b.from);
+  const measured = series.flatMap((s) => (s.kind === "reference" || s.kind === "others" ? [] : s.steps)).sort((a, b) => a.from - b.from);
   const peakOf = (steps: Point[]) => Math.max(0, ...steps.map((s) => s.value));
   const most = plot.round(peakOf(series.flatMap((s) => s.steps)));
   const y = (value: number) => bottom - (value / most) * (bottom - top);
-  const line = (steps: Point[]) =>
-    steps.map((s, i) => `${steps[i - 1]?.to === s.from ? "V" : `M${x(s.from)},`}${y(s.value)}H${x(s.to)}`).join("");
-  const boxes = (steps: Point[]) => steps.map((s) => `M${x(s.from)},${y(s.low ?? 0)}V${y(s.value)}H${x(s.to)}V${y(s.low ?? 0)}Z`).join("");
   const levels = Number.isInteger(most / 2) ? [0, most / 2, most] : [0, most];
   const last = measured.at(-1)?.to ?? 0;
   const gaps = gapsOf(measured, { from: period.from, to: Math.min(period.to, now - last > plot.overdueMs ? now : last) });
@@ -86,15 +83,15 @@ export function PlotLane({ plot, isFirst, bars, incidents, now, ticks, period, w
         {gaps.map((g) => (
           <span key={g.from} class="gap" style={{ left: `${x(g.from)}px`, width: `${x(g.to) - x(g.from)}px` }} />
         ))}
-        <svg aria-hidden="true">
+        <svg class="series" aria-hidden="true">
           <path class="rule" d={[...levels.map((level) => `M0,${y(level)}H${width}`), ...ticks.map((t) => `M${t},0V${bottom}`)].join("")} />
-          {series.length === 1 && <path class="area" d={boxes(measured)} />}
+          {series.length === 1 && <path class="area" d={pathOf({ kind: "range", steps: measured }, { x, y })} />}
           {rebalances.map((m) => (
             <path key={m.from} class={`rebalance ${hueOf(m.cause)}`} d={`M${x(m.from)},0V${bottom}`} />
           ))}
           <path class="event" d={events.map((e) => `M${x(e.from)},0V${bottom}m0,-5l5,5l-5,5l-5,-5Z`).join("")} />
           {series.map((s) => (
-            <path key={s.kind} class={s.kind} d={s.kind === "range" ? boxes(s.steps) : line(s.steps)} />
+            <path key={s.kind} class={s.kind} d={pathOf(s, { x, y })} />
           ))}
           {marks.map((m) => (
             <g key={m.label + m.at} class={`milestone ${m.tone}`}>
@@ -117,6 +114,13 @@ export function PlotLane({ plot, isFirst, bars, incidents, now, ticks, period, w
       </div>
     </div>
   );
+}
+
+/** Returns the SVG path of a series: boxes for ranges, and otherwise a line. */
+export function pathOf({ kind, steps }: Series, { x, y }: Record<"x" | "y", (n: number) => number>): string {
+  if (kind === "range" || kind === "others")
+    return steps.map((s) => `M${x(s.from)},${y(s.low ?? 0)}V${y(s.value)}H${x(s.to)}V${y(s.low ?? 0)}Z`).join("");
+  return steps.map((s, i) => `${steps[i - 1]?.to === s.from ? "V" : `M${x(s.from)},`}${y(s.value)}H${x(s.to)}`).join("");
 }
 
 /** Shows the values at the crosshair. */

@@ -1,12 +1,12 @@
 import type { ComponentChildren } from "preact";
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { amend, here, href, type Params, param } from "../address";
+import { go, here, href, type Params, param } from "../address";
 import type * as api from "../api";
-import { CopyButton } from "../copy";
+import { CopyReport } from "../copy";
 import { useAnswer } from "../live";
-import { Answered, Card, Search } from "../parts";
-import { ask, containing, exactly } from "../server";
-import { subjectName } from "../subject";
+import { Answered, Card, Search, searchedWords } from "../parts";
+import { ask, exactly } from "../server";
+import { subjectName, subjectParams } from "../subject";
 import { Table } from "../table";
 import { incidentHref, problemOf } from "../views/incidents";
 import { count, dated, named, second } from "../words";
@@ -16,15 +16,17 @@ import type { Move } from "./gestures";
 import { Heat } from "./heat";
 import { LagSamples, lagPlots } from "./lag";
 import { type Change, changesOf, hasEffect, mostFirst } from "./marks";
-import { fixed, following, inAddress, inQuestion, moved, type Period, withoutEmptyStart, zoomed } from "./period";
+import { fixed, following, inAddress, inQuestion, keepingInView, moved, type Period, withoutEmptyStart, zoomed } from "./period";
 import type { Plot } from "./plot";
 import { effectOf, leave, summaryOf, Tip } from "./tip";
 
 interface Props {
   /** The group to show. If absent, the timeline shows all groups. */
   group?: string;
-  /** The broker or the topic to show: its incidents and plots, and the groups that it concerns. */
-  subject?: { groups: string[]; incidents: api.Incident[]; plots: Plot[] };
+  /** The broker or the topic to show: its incidents, and the groups that it concerns. */
+  subject?: { id: api.Subject; groups: string[]; incidents: api.Incident[] };
+  /** The plots of a broker or a topic. A group's plots show its lag. */
+  plots?: Plot[];
   /** The period to show unless the URL selects one. */
   around?: Period;
   /** Selects the report to copy. By default it covers the period shown. */
@@ -39,8 +41,8 @@ interface Props {
 const maxSubjectLanes = 5;
 
 export function Timeline(p: Props) {
-  const match = p.subject ? exactly(p.subject.groups.slice(0, maxSubjectLanes).sort()) : containing(param("q"));
-  const question = { ...inQuestion(p.around), group: p.group, match };
+  const match = p.subject ? exactly(p.subject.groups.slice(0, maxSubjectLanes).sort()) : undefined;
+  const question = { ...inQuestion(p.around), group: p.group, match, search: searchedWords().join(" ") || undefined };
   const answer = useAnswer([question], () => ask<api.Timeline>("timeline", question));
   // The whole lag history is small, and panning then needs no request.
   const lag = useAnswer([p.group], async () =>
@@ -51,9 +53,10 @@ export function Timeline(p: Props) {
   );
 }
 
-function Loaded({ timeline, group, subject, lag, around, report, partitionsOf, children }: Props & Pick<MovableProps, "timeline" | "lag">) {
+function Loaded(p: Props & Pick<MovableProps, "timeline" | "lag">) {
+  const { timeline, group, subject, lag, around, report, partitionsOf, children } = p;
   const changes = useMemo(() => changesOf(timeline, subject?.incidents), [timeline, subject?.incidents]);
-  const plots = subject?.plots ?? (lag ? lagPlots(lag) : []);
+  const plots = lag ? lagPlots(lag) : (p.plots ?? []);
   const otherGroups = (subject?.groups.length ?? 0) - maxSubjectLanes;
   const [from = NaN, to = NaN] = param("changes")?.split("-").map(Number) ?? [];
   const chosen = useMemo(() => changes.filter((c) => from <= c.from && c.to <= to), [changes, from, to]);
@@ -67,7 +70,7 @@ function Loaded({ timeline, group, subject, lag, around, report, partitionsOf, c
         plots={plots}
         ofSubject={subject?.incidents}
         around={around}
-        report={report ?? { group, since: timeline.since, until: timeline.until }}
+        report={report ?? { ...subjectParams({ group, subject: subject?.id }), since: timeline.since, until: timeline.until }}
         searches={group === undefined && !subject}
         partitionsOf={partitionsOf}
       >
@@ -78,7 +81,7 @@ function Loaded({ timeline, group, subject, lag, around, report, partitionsOf, c
         <Coverage group={group} from={timeline.since} />
       </Movable>
       <Tip />
-      {chosen.length > 0 && <Chosen changes={chosen} />}
+      {chosen.length > 0 && <Chosen key={param("changes")} changes={chosen} />}
       {children(timeline, changes)}
     </>
   );
@@ -91,16 +94,19 @@ type MovableProps = Content &
 function Movable({ searches, around, report, partitionsOf, children, ...p }: MovableProps) {
   const [moving, setMoving] = useState<Period>();
   const period = moving ?? fixed(around && withoutEmptyStart(around, p.timeline, p.lag)) ?? following(p.timeline);
-  const shown = useRef(period);
-  shown.current = period;
+  const shown = useRef({ period, chosen: p.chosen });
+  shown.current = { period, chosen: p.chosen };
   const move: Move = useCallback((change) => {
     leave();
-    setMoving((last) => change(last ?? shown.current));
+    setMoving((last) => {
+      const before = last ?? shown.current.period;
+      return keepingInView(before, change(before), shown.current.chosen[0]?.from);
+    });
   }, []);
   useEffect(() => {
     if (!moving) return;
     const timer = setTimeout(() => {
-      amend(inAddress(moving));
+      go(inAddress(moving));
       setMoving(undefined);
     }, 300);
     return () => clearTimeout(timer);
@@ -109,13 +115,13 @@ function Movable({ searches, around, report, partitionsOf, children, ...p }: Mov
     <>
       <div class="controls">
         <Periods around={around} period={period} move={move} />
-        {searches && <Search label="Find a group" />}
-        <CopyButton what="report" load={async () => (await ask<api.Report>("report", report)).markdown} />
+        {searches && <Search label="Find a group or a topic" />}
+        <CopyReport question={report} />
         <span class="dim period">
           {dated(period.from)} to {fixed(around) || moving ? dated(period.to) : "now"}
         </span>
       </div>
-      <Chart {...p} period={period} move={move} />
+      <Chart {...p} period={period} move={move} isSearched={searchedWords().length > 0} />
       <div class="notes">{children}</div>
       {partitionsOf && p.lag?.detail && (
         <Heat group={partitionsOf} detail={p.lag.detail} period={period} now={Date.parse(p.timeline.now)} />
@@ -203,37 +209,42 @@ function Coverage({ group, from }: { group?: string; from: string }) {
 
 const namedAtMost = 30;
 
+/** The chart may fill the window, so that the card would open out of sight. */
+const reveal = (card: HTMLElement | null) => card?.scrollIntoView({ block: "nearest" });
+
 const Chosen = ({ changes }: { changes: Change[] }) => (
-  <Card title="Selected changes">
-    <Table
-      label="Selected changes"
-      rows={mostFirst(changes)}
-      columns={{
-        Time: (c) => dated(c.from),
-        Change: summaryOf,
-        Offset: (c) => (c.offset < 0 ? "polled" : c.offset),
-        Effect: (c) => (
-          <>
-            {c.caused.slice(0, namedAtMost).map(({ incident: i }) => (
-              <p key={incidentHref(i)}>
-                <a href={incidentHref(i)}>
-                  {subjectName(i)}: {problemOf(i)}
-                </a>
-              </p>
-            ))}
-            {hasEffect(c) ? effectOf(c) : <span class="dim">triggered none of the rebalances shown</span>}
-            <div class="wrap">
-              {c.setOff.slice(0, namedAtMost).map(({ group, rebalance: { id } }) => (
-                <a key={id} href={href("rebalance", { group, id })}>
-                  {named(group)}
-                </a>
+  <div ref={reveal}>
+    <Card title="Selected changes">
+      <Table
+        label="Selected changes"
+        rows={mostFirst(changes)}
+        columns={{
+          Time: (c) => dated(c.from),
+          Change: summaryOf,
+          Offset: (c) => (c.offset < 0 ? "polled" : c.offset),
+          Effect: (c) => (
+            <>
+              {c.caused.slice(0, namedAtMost).map(({ incident: i }) => (
+                <p key={incidentHref(i)}>
+                  <a href={incidentHref(i)}>
+                    {subjectName(i)}: {problemOf(i)}
+                  </a>
+                </p>
               ))}
-              {c.setOff.length > namedAtMost && "…"}
-            </div>
-          </>
-        ),
-      }}
-    />
-    <a href={here({ changes: undefined })}>Close</a>
-  </Card>
+              {hasEffect(c) ? effectOf(c) : <span class="dim">triggered none of the rebalances shown</span>}
+              <div class="wrap">
+                {c.setOff.slice(0, namedAtMost).map(({ group, rebalance: { id } }) => (
+                  <a key={id} href={href("rebalance", { group, id })}>
+                    {named(group)}
+                  </a>
+                ))}
+                {c.setOff.length > namedAtMost && "…"}
+              </div>
+            </>
+          ),
+        }}
+      />
+      <a href={here({ changes: undefined })}>Close</a>
+    </Card>
+  </div>
 );

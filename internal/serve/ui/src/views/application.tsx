@@ -3,8 +3,8 @@ import { useEffect, useState } from "preact/hooks";
 import { answerIn, Command } from "../answer";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { explainWithLog, explainWithPods, explainWithRecordedPods } from "../local";
-import { localToken } from "../server";
+import { explainWithLog, explainWithPods, explainWithRecordedPods, shownAnswers } from "../local";
+import { describeFailure, localToken } from "../server";
 import { clock, shellWord, shown } from "../words";
 
 /** An answer that includes the application's side. It is not refreshed, so it says when it was given. */
@@ -28,6 +28,16 @@ export function useRecordedPods(group: string | undefined, hasUnknownCause: bool
   return isWanted && !error && answerIn(value)?.kind ? value : undefined;
 }
 
+/** Makes copies include an answer with the application's side, while it is displayed. */
+export function useShownAnswer(group?: string, document?: api.Document) {
+  const answer = answerIn(document);
+  useEffect(() => {
+    if (group === undefined || !answer) return;
+    shownAnswers.set(group, answer);
+    return () => void shownAnswers.delete(group);
+  }, [group, answer]);
+}
+
 export function Application({ group, deeper, onChange }: { group: string; deeper?: Deeper; onChange: (deeper?: Deeper) => void }) {
   const [status, setStatus] = useState("");
   const load = async (source: string, answer: Promise<api.Document>) => {
@@ -36,7 +46,7 @@ export function Application({ group, deeper, onChange }: { group: string; deeper
       onChange({ document: await answer, source, at: Date.now() });
       setStatus("");
     } catch (error) {
-      setStatus(`Could not read ${source}: ${error instanceof Error ? error.message : error}`);
+      setStatus(`Could not read ${source}: ${describeFailure(error)}.`);
     }
   };
   const read = (file?: File) => file && load(file.name, explainWithLog(group, file));

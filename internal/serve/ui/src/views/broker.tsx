@@ -3,12 +3,13 @@ import { href, param } from "../address";
 import type { Figure } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
-import { Answered, Card, Title } from "../parts";
+import { Answered, Card, Places, Title } from "../parts";
 import { ask } from "../server";
 import { Timeline } from "../timeline/timeline";
 import { named, number, shown } from "../words";
 import { Disks, describeFullest, diskPlot } from "./disks";
-import { restartHref, SafetyPanel, useRestartSafety } from "./safety";
+import { restartHref, SafetyPanel, useRestartVerdict } from "./safety";
+import { plotsOfSignals, Signals } from "./signals";
 import { SubjectAnswer, SubjectBadge, SubjectFolds, useDiagnosis } from "./subject";
 
 export function Broker({ status }: { status: Answer<api.Status> }) {
@@ -30,14 +31,21 @@ export function Broker({ status }: { status: Answer<api.Status> }) {
         {() => (
           <>
             <SubjectAnswer {...diagnosed} figures={detail ? figuresOf(detail, broker.fenced) : []} />
-            {broker && <Restart broker={broker.broker} />}
+            {diagnosis?.affectedPartitions && (
+              <Card title="Offline or out-of-sync partitions">
+                <Places {...diagnosis.affectedPartitions} />
+              </Card>
+            )}
+            {diagnosis && <Signals of={diagnosis.signals} empty="No signal of this broker was measured in the last 90 s." />}
+            {broker && <Restart broker={broker.broker} problems={status.value?.findings} />}
             {diagnosis && (
               <Timeline
                 subject={{
+                  id: diagnosis.subject,
                   groups: affected?.groups ?? [],
                   incidents: diagnosis.incidents,
-                  plots: diagnosis.diskHistory ? [diskPlot(diagnosis.diskHistory)] : [],
                 }}
+                plots={[...plotsOfSignals(diagnosis.signals), ...(diagnosis.diskHistory ? [diskPlot(diagnosis.diskHistory)] : [])]}
               >
                 {() => null}
               </Timeline>
@@ -66,8 +74,8 @@ const figuresOf = (d: api.BrokerDetail, isDown: boolean): Figure[] => [
   { label: isDown && d.disks.length ? "Disk used (last known)" : "Disk used", value: describeFullest(d.disks) },
 ];
 
-function Restart({ broker }: { broker: number }) {
-  const safety = useRestartSafety(broker);
+function Restart({ broker, problems }: { broker: number; problems?: api.Finding[] }) {
+  const safety = useRestartVerdict(broker);
   if (!safety)
     return (
       <p role="status" class="card dim">
@@ -75,7 +83,7 @@ function Restart({ broker }: { broker: number }) {
       </p>
     );
   return (
-    <SafetyPanel question={`Can I restart broker ${broker}?`} safety={safety}>
+    <SafetyPanel question={`Can I restart broker ${broker}?`} of={safety} problems={problems}>
       <a href={restartHref(broker)}>View all checks, and the cost</a>
       <a href={href("cluster")}>Compare with the other brokers</a>
     </SafetyPanel>

@@ -1,17 +1,13 @@
 import { AnswerPanel, StateBadge, stateLabel } from "../answer";
 import type * as api from "../api";
 import { type Answer, useAnswer } from "../live";
-import { Answered, Badge, BrokerLink, Card, Title, type Tone } from "../parts";
+import { Answered, Badge, BrokerLink, Card, Places, Title, type Tone } from "../parts";
 import { ask } from "../server";
 import { diagnose } from "../subject";
 import { Table } from "../table";
 import { clock, count, dated, named, number, shown, span } from "../words";
 import { DiskSummary, fullestPercent } from "./disks";
-import { restartHref, useRestartSafety, Verdict } from "./safety";
-
-export const places = (p: api.PartitionCount) =>
-  shown(p.first.map((one) => `${one.topic}-${one.partition}`).join(", ")) +
-  (p.count > p.first.length ? ` and ${count(p.count - p.first.length, "other")}` : "");
+import { restartHref, useRestartVerdict, VerdictBadge } from "./safety";
 
 /** Counts the partitions in each abnormal state. Only a finding has a severity. */
 function risks(h: api.Health) {
@@ -159,14 +155,14 @@ function Brokers({ brokers, health, current }: Known & { brokers: api.Broker[] }
 }
 
 function Restart({ broker }: { broker: number }) {
-  const safety = useRestartSafety(broker);
+  const safety = useRestartVerdict(broker);
   if (!safety) return <span class="dim">Loading…</span>;
   // One outage that seems tolerable must not hide another.
   const outages = safety.checks.filter((c) => c.verdict === "unsafe" && c.name !== "redundancy").map((c) => c.text);
   const reasons = safety.verdict === "safe" ? [] : [...new Set([safety.reason, ...outages])];
   return (
     <>
-      <Verdict of={safety.verdict} /> <a href={restartHref(broker)}>Details</a>
+      <VerdictBadge of={safety} /> <a href={restartHref(broker)}>Details</a>
       {reasons.map((reason) => (
         <small key={reason}>{shown(reason)}</small>
       ))}
@@ -239,7 +235,7 @@ const Partitions = ({ health, current }: Known) => (
       empty={current ? "None." : "None in the last known state."}
       columns={{
         Problem: (r) => (current ? r.what : `${r.what} (last known)`),
-        Partitions: (r) => places(r.partitions),
+        Partitions: (r) => <Places {...r.partitions} />,
         Impact: (r) => (
           <>
             {r.impact}

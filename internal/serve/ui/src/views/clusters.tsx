@@ -2,8 +2,9 @@
 import { overviewPath, target, targetPath } from "../address";
 import { stateLabel } from "../answer";
 import { useAnswer } from "../live";
+import { Outage } from "../outage";
 import { Badge, severityTone, Title, type Tone } from "../parts";
-import { fetchWithToken } from "../server";
+import { describeFailure, fetchWithToken, isOutage } from "../server";
 import { Table } from "../table";
 import { shown } from "../words";
 
@@ -23,11 +24,9 @@ export function Clusters() {
   return (
     <main>
       <Title text="All clusters" />
-      {error ? (
-        <p class="notice bad" role="alert">
-          kraftside ui is not responding.
-        </p>
-      ) : (
+      <Outage />
+      {error && !isOutage(error) && <p role="alert">{describeFailure(error)}.</p>}
+      {!error && (
         <div class="card">
           <Table
             label="Clusters"

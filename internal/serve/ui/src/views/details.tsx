@@ -6,7 +6,7 @@ import { manualHref } from "../manual";
 import { Badge, Fold, Lines, severityTone, TopicLink } from "../parts";
 import { ask } from "../server";
 import { Table } from "../table";
-import { callers, dated, host, notableVerdicts, partitions, shown, spaced, span } from "../words";
+import { callers, dated, host, notableVerdicts, partitions, prose, shown, spaced, span } from "../words";
 import { IncidentTable } from "./incidents";
 import { LagByPartition, memberLagColumns } from "./lag";
 
@@ -83,7 +83,7 @@ export const Findings = ({ findings }: { findings: api.Finding[] }) => (
     {findings.map((f) => (
       <div key={f.kind + f.summary} class="stack finding">
         <h3>
-          <Badge tone={severityTone(f.severity)}>{shown(f.severity)}</Badge> {shown(f.summary)}
+          <Badge tone={severityTone(f.severity)}>{shown(f.severity)}</Badge> {prose(f.summary)}
         </h3>
         <Lines of={[f.evidence, f.placeEvidence, f.remedy, f.command].flatMap((line) => line || [])} />
         {f.differential?.candidates && (
@@ -92,7 +92,7 @@ export const Findings = ({ findings }: { findings: api.Finding[] }) => (
               <div key={c.cause}>
                 <dt>{verdicts[c.verdict] ?? shown(c.verdict)}</dt>
                 <dd>
-                  <strong>{shown(c.title)}</strong>: {shown(c.evidence)} <span class="dim">{shown(c.confirm ?? "")}</span>
+                  <strong>{shown(c.title)}</strong>: {prose(c.evidence)} <span class="dim">{shown(c.confirm ?? "")}</span>
                 </dd>
               </div>
             ))}
@@ -182,7 +182,7 @@ const OffsetEvents = ({ events }: { events: api.OffsetEvent[] }) => (
       Time: (e) => dated(e.at),
       Event: (e) => (
         <>
-          {shown(e.summary)} <small>{shown(e.detail)}</small>
+          {prose(e.summary)} <small>{prose(e.detail)}</small>
         </>
       ),
       Follows: (e) =>

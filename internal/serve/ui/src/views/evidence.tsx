@@ -2,22 +2,16 @@
 import { href, type Params, param } from "../address";
 import { Reasons, StateBadge } from "../answer";
 import type * as api from "../api";
-import { CopyButton } from "../copy";
+import { CopyEvidence } from "../copy";
 import { useAnswer } from "../live";
 import { Answered, Title } from "../parts";
 import { utcOffset } from "../preferences";
 import { ask } from "../server";
 import { aboutInAddress, subjectHref, subjectName, subjectParams } from "../subject";
-import { shown } from "../words";
+import { prose } from "../words";
 
 /** Returns the parameters that select an incident in the API. Its ID can change, so a link also has its start. */
 export const incidentInAddress = (): Params => ({ incident: param("id"), at: new Date(Number(param("at"))).toJSON() ?? undefined });
-
-const askEvidence = (question: Params) => ask<api.EvidenceReport>("evidence", { ...question, utcOffset: utcOffset() });
-
-export const CopyEvidence = ({ question }: { question: Params }) => (
-  <CopyButton what="evidence" load={async () => (await askEvidence({ ...question, markdown: "true" })).markdown ?? ""} />
-);
 
 export const EvidenceLink = (about: Parameters<typeof subjectParams>[0]) => (
   <a href={href("evidence", subjectParams(about))}>View the evidence</a>
@@ -26,7 +20,7 @@ export const EvidenceLink = (about: Parameters<typeof subjectParams>[0]) => (
 export function Evidence() {
   const about = aboutInAddress();
   const question = { ...subjectParams(about), ...incidentInAddress() };
-  const answer = useAnswer([question], () => askEvidence(question));
+  const answer = useAnswer([question], () => ask<api.EvidenceReport>("evidence", { ...question, utcOffset: utcOffset() }));
   return (
     <>
       <Title text={answer.value?.document?.sections[0]?.title ?? `Evidence about ${subjectName(about)}`} />
@@ -52,7 +46,7 @@ const Section = ({ title, state, headline, parts }: api.Section) =>
     <section class="card">
       {(title || headline) && (
         <h2>
-          {state && <StateBadge state={state} />} {shown(title ?? headline ?? "")}
+          {state && <StateBadge state={state} />} {prose(title ?? headline ?? "")}
         </h2>
       )}
       <Reasons parts={parts} />

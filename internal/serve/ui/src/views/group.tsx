@@ -8,7 +8,7 @@ import { explain } from "../server";
 import { subjectHref } from "../subject";
 import { Timeline } from "../timeline/timeline";
 import { dated, named, number, shown, span } from "../words";
-import { Application, useDeeper, useRecordedPods } from "./application";
+import { Application, useDeeper, useRecordedPods, useShownAnswer } from "./application";
 import { Comparison } from "./attempts";
 import { Details } from "./details";
 import { EvidenceLink } from "./evidence";
@@ -21,6 +21,7 @@ export function Group({ status }: { status: Answer<api.Status> }) {
   const [g, live] = [response.value?.group, response.value?.document];
   const lead = g?.diagnosis?.findings.find((f) => f.kind === answerIn(live)?.kind);
   const recorded = useRecordedPods(id, lead?.differential?.cause === null, status.value);
+  useShownAnswer(id, deeper?.document ?? recorded);
   const document = deeper?.document ?? recorded ?? live;
   const answer = answerIn(document);
   const cause = g?.diagnosis?.findings.find((f) => f.explainedBy)?.explainedBy;

@@ -2,7 +2,7 @@ import { useMemo } from "preact/hooks";
 import { here, param } from "../address";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, GroupLink, grows, Health, Labels, labelsOf, lacks, Search, State, TimeLag, Title } from "../parts";
+import { Answered, Badge, GroupLink, grows, Health, Labels, labelsOf, lacks, Search, State, searchedWords, TimeLag, Title } from "../parts";
 import { ask, askAll } from "../server";
 import { Sparkline } from "../sparkline";
 import { Table } from "../table";
@@ -33,8 +33,8 @@ function matches(g: api.Summary, words: string[]): boolean {
 }
 
 function selected(groups: api.Summary[]): api.Summary[] {
-  const words = param("q")?.toLowerCase().split(/\s+/);
-  let rest = words ? groups.filter((g) => matches(g, words)) : groups;
+  const words = searchedWords();
+  let rest = words.length ? groups.filter((g) => matches(g, words)) : groups;
   for (const [name, valuesOf] of Object.entries(filters)) {
     const wanted = param(name)?.split(",");
     if (wanted) rest = rest.filter((g) => valuesOf(g).some((value) => wanted.includes(value)));

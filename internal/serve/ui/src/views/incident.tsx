@@ -2,15 +2,17 @@
 import { href } from "../address";
 import { AnswerPanel, answerIn, type Figure } from "../answer";
 import type * as api from "../api";
+import { CopyEvidence } from "../copy";
 import { type Answer, useAnswer } from "../live";
 import { Answered, Fold, Lines, Title } from "../parts";
 import { ask, explain } from "../server";
-import { aboutInAddress, subjectHref, subjectName, subjectParams } from "../subject";
+import { aboutInAddress, diagnose, subjectHref, subjectName, subjectParams } from "../subject";
 import { Timeline } from "../timeline/timeline";
 import { dated, number, span } from "../words";
-import { Application, useDeeper, useRecordedPods } from "./application";
-import { CopyEvidence, incidentInAddress } from "./evidence";
+import { Application, useDeeper, useRecordedPods, useShownAnswer } from "./application";
+import { incidentInAddress } from "./evidence";
 import { lasted, period, Severity } from "./incidents";
+import { plotsOfSignals } from "./signals";
 import { Story } from "./story";
 
 export function Incident({ status }: { status: Answer<api.Status> }) {
@@ -24,6 +26,11 @@ export function Incident({ status }: { status: Answer<api.Status> }) {
   const now = useAnswer([group, i?.ongoing], async () => (i?.ongoing && group !== undefined ? (await explain(group)).group : null)).value;
   const lead = now?.diagnosis?.findings.find((f) => f.kind === i?.finding.kind);
   const recorded = useRecordedPods(group, lead?.differential?.cause === null, status.value);
+  useShownAnswer(group, deeper?.document ?? recorded);
+  const hasSignals = subject && subject.kind !== "cluster";
+  const signals = useAnswer([subject, i?.ongoing], async () =>
+    hasSignals && i?.ongoing ? (await diagnose(subject, "true")).signals : [],
+  ).value;
   return (
     <>
       <Title text={`${subjectName(about)} incident`}>
@@ -49,6 +56,8 @@ export function Incident({ status }: { status: Answer<api.Status> }) {
               </Story>
               <Timeline
                 group={group}
+                subject={subject && { id: subject, groups: i.finding.affectedGroups?.groups ?? [], incidents: [i] }}
+                plots={plotsOfSignals(signals)}
                 around={{ from: Date.parse(since), to: Date.parse(until) }}
                 report={question}
                 partitionsOf={now ?? undefined}

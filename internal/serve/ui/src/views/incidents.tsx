@@ -2,8 +2,8 @@
 import { amend, here, href, param } from "../address";
 import type * as api from "../api";
 import { useAnswer } from "../live";
-import { Answered, Badge, lacks, Search, severityTone, Title } from "../parts";
-import { ask } from "../server";
+import { Answered, Badge, lacks, Search, searchedWords, severityTone, Title } from "../parts";
+import { ask, askAll } from "../server";
 import { isSameSubject, subjectHref, subjectName, subjectParams } from "../subject";
 import { Table } from "../table";
 import { count, dated, day, hour, kindName, number, shown, spaced, span } from "../words";
@@ -44,14 +44,24 @@ export const worstFirst = (a: api.Incident, b: api.Incident) =>
   (a.ongoing ? (b.impact.waitingMessages ?? 0) - (a.impact.waitingMessages ?? 0) : Date.parse(knownUntil(b)) - Date.parse(knownUntil(a))) ||
   a.group.localeCompare(b.group);
 
+/** Returns each group's topics, clients and hosts, which an incident does not record. */
+function useKeywords(isWanted: boolean): Map<string, string[]> | undefined {
+  return useAnswer([isWanted], async () => {
+    const list = isWanted ? await askAll<api.Groups>("summaries", { keywords: "true" }) : undefined;
+    return list && new Map(list.groups.map((g) => [g.group, g.keywords ?? []]));
+  }).value;
+}
+
 export function Incidents() {
   const [severity, last, after] = [param("severity"), param("last"), param("after")];
   const answer = useAnswer([severity, last, after], () =>
     load(severity || after ? [severity] : ["critical", undefined], periods.get(last ?? ""), after),
   );
-  const words = param("q")?.toLowerCase().split(/\s+/) ?? [];
+  const words = searchedWords();
+  const keywords = useKeywords(words.length > 0);
   const matches = (i: api.Incident) => {
-    const text = [i.group, subjectName(i), i.severity, problemOf(i), i.finding.summary].join(" ").toLowerCase();
+    const names = [subjectName(i), ...Object.keys(i.finding.partitions ?? {}), ...((!i.subject && keywords?.get(i.group)) || [])];
+    const text = [i.group, ...names, i.severity, problemOf(i), i.finding.summary].join(" ").toLowerCase();
     return words.every((word) => text.includes(word));
   };
   // Filtering comes first, so that a search for a group also finds the incidents that an outage explains.
@@ -60,7 +70,7 @@ export function Incidents() {
     <>
       <Title text="Incidents" />
       <div class="controls">
-        <Search label="Find a group or a problem" />
+        <Search label="Find a group, topic or problem" />
         <nav class="buttons" aria-label="Time range">
           {[...periods.keys(), undefined].map((name) => (
             <a key={name} href={here({ last: name, after: undefined })} aria-current={last === name}>
@@ -84,7 +94,11 @@ export function Incidents() {
               incidents={incidents}
               subjectColumn={incidents.some((i) => i.subject) ? "Subject" : "Group"}
               empty={
-                lacks(list) || list.next ? "None known." : words.length || severity || last ? "No incident matches." : "None recorded."
+                lacks(list) || list.next || (words.length && !keywords)
+                  ? "None known."
+                  : words.length || severity || last
+                    ? "No incident matches."
+                    : "None recorded."
               }
             />
             {list.next && <a href={here({ after: list.next })}>Older incidents</a>}

@@ -1,13 +1,11 @@
 // The verdict on a plan, and then its costs.
-import { useState } from "preact/hooks";
 import type * as api from "../api";
-import { useAnswer } from "../live";
-import { Answered, Badge, Card, Fold, GroupLink, Lines, lacks } from "../parts";
-import { askAll } from "../server";
+import type { Answer } from "../live";
+import { Answered, Badge, Card, Fold, GroupLink, Lines, lacks, Places } from "../parts";
 import { Table } from "../table";
+import type { Verdict } from "../verdict";
 import { clock, count, number, shown, spaced } from "../words";
-import { places } from "./cluster";
-import { SafetyPanel, safetyOf } from "./safety";
+import { SafetyPanel } from "./safety";
 
 const fates = [
   { tone: "bad", words: "will shut down", has: (p: api.Prediction) => p.ends },
@@ -18,28 +16,35 @@ const fates = [
   { tone: "good", words: "will not rebalance", has: () => true },
 ] as const;
 
-/** Fetches the prediction only on request, because a large plan takes the sidecar about a second. */
-export function Prediction({ plan }: { plan: api.Change[] }) {
-  const [checkedAt, setCheckedAt] = useState(Date.now);
-  const answer = useAnswer([checkedAt], () => askAll<api.Whatif>("whatif", {}, JSON.stringify(plan)), "once");
-  // An earlier verdict may no longer hold.
-  return (
-    <Answered answer={answer.current ? { ...answer, value: answer.error ? undefined : answer.value } : { current: false }}>
-      {(w) => (
-        <>
-          <SafetyPanel safety={safetyOf(w)}>
-            <span class="dim">Checked at {clock(checkedAt)}</span>
-            <button type="button" onClick={() => setCheckedAt(Date.now())}>
-              Check again
-            </button>
-          </SafetyPanel>
-          <Affected {...w} />
-          <Groups {...w} />
-        </>
-      )}
-    </Answered>
-  );
+interface Props {
+  answer: Answer<api.Whatif>;
+  verdict?: Verdict;
+  problems?: api.Finding[];
+  checkAgain: () => void;
 }
+
+export const Prediction = ({ answer, verdict, problems, checkAgain }: Props) => (
+  <>
+    {verdict && (
+      <SafetyPanel of={verdict} problems={problems}>
+        {verdict.at && <span class="dim">Checked at {clock(verdict.at)}</span>}
+        <button type="button" onClick={checkAgain}>
+          Check again
+        </button>
+      </SafetyPanel>
+    )}
+    {!answer.error && (
+      <Answered answer={answer}>
+        {(w) => (
+          <>
+            <Affected {...w} />
+            <Groups {...w} />
+          </>
+        )}
+      </Answered>
+    )}
+  </>
+);
 
 const DeletedTopics = (w: api.Whatif) => (
   <>
@@ -62,7 +67,10 @@ function Affected(w: api.Whatif) {
               <Table
                 label="Affected partitions"
                 rows={harms}
-                columns={{ Problem: (harm) => shown(harm.summary ?? spaced(harm.kind)), Partitions: (harm) => places(harm.partitions) }}
+                columns={{
+                  Problem: (harm) => shown(harm.summary ?? spaced(harm.kind)),
+                  Partitions: (harm) => <Places {...harm.partitions} />,
+                }}
               />
             )}
           </Fold>

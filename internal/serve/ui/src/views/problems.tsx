@@ -8,8 +8,8 @@ import { Badge, GroupLink, Labels, lacks, severityTone, TimeLag, unsubscribedLag
 import { ask, explain, literal } from "../server";
 import { Sparkline } from "../sparkline";
 import { explains, subjectHref, subjectName } from "../subject";
-import { count, number, shown } from "../words";
-import { useRecordedPods } from "./application";
+import { count, number, prose, shown } from "../words";
+import { useRecordedPods, useShownAnswer } from "./application";
 import { FindingBadge, isClusterCurrent } from "./cluster";
 
 /** The number of group problems that are shown with their answer. Each takes a request. */
@@ -107,6 +107,7 @@ function Calm({ status, failed }: { status: api.Status; failed: boolean }) {
       <StateBadge state={doubt ? "unknown" : "noProblemSeen"} />
       <p>{doubt ? `No problem is known, but ${shown(doubt)}.` : "No group or broker needs attention."}</p>
       <Waiting {...status} />
+      {Boolean(status.risks) && <a href={href("risks")}>View {count(status.risks ?? 0, "risk")}</a>}
     </div>
   );
 }
@@ -124,7 +125,7 @@ function ClusterProblem({ finding: f, status, failed }: { finding: api.Finding; 
         </div>
       </div>
       <div class="stack">
-        <p class="sentence">{shown(answer?.headline ?? `${f.summary}.`)}</p>
+        <p class="sentence">{prose(answer?.headline ?? `${f.summary}.`)}</p>
         <Reasons parts={answer?.parts} affected={{ groups, more: f.affectedGroups?.more }} />
       </div>
     </li>
@@ -146,6 +147,7 @@ function Problem({ finding: f, status, summary, alike }: GroupProblem) {
   const { value } = useAnswer([f.group], () => explain(f.group));
   const unsubscribed = unsubscribedLag(f);
   const recorded = useRecordedPods(f.group, f.differential?.cause === null, status);
+  useShownAnswer(f.group, recorded);
   const answer = answerIn(recorded ?? (value?.answer?.kind ? value.document : undefined));
   const parts = answer?.parts?.filter((p) => briefParts.includes(p.label ?? ""));
   const victims = alike.some((other) => sharesCause(f, other)) ? [f, ...alike].map((one) => one.group) : [];
@@ -168,7 +170,7 @@ function Problem({ finding: f, status, summary, alike }: GroupProblem) {
       </div>
       <div class="stack">
         {f.cohort && <p class="sentence">{shown(`${f.cohort.summary} For example:`)}</p>}
-        <p class="sentence">{shown(answer?.headline ?? `${f.summary}.`)}</p>
+        <p class="sentence">{prose(answer?.headline ?? `${f.summary}.`)}</p>
         <Reasons parts={parts} affected={{ groups: victims }} />
         {alike.length > 0 && !victims.length && (
           <Named groups={alike} label="Same diagnosis:">

@@ -4,7 +4,7 @@ import { useAnswer } from "../live";
 import { Answered, Badge, Card, Lines, Title, TopicLink } from "../parts";
 import { explain } from "../server";
 import { Table } from "../table";
-import { clock, count, dated, minute, named, shown, span, stamp } from "../words";
+import { clock, count, dated, minute, named, prose, shown, span, stamp } from "../words";
 import { Gantt, Moves } from "./members";
 
 export function Rebalance() {
@@ -53,7 +53,7 @@ function Explained({ r, words, episode, traceUrl, now }: api.Explanation & { r: 
   const at = Date.parse(r.startedAt);
   return (
     <>
-      <p class="sentence">{shown(words.sentence)}</p>
+      <p class="sentence">{prose(words.sentence)}</p>
       <p class="wrap">
         <a href={href("group", { id: r.group })}>View group</a>
         <a href={href("", { from: at - 2 * minute, to: at + minute })}>View on the timeline</a>
@@ -138,7 +138,7 @@ const Cause = (c: api.Cause) => (
     <p>
       <strong>{shown(c.summary)}</strong> <Badge>{c.confidence}</Badge>
     </p>
-    {c.reason && <p>{shown(c.reason)}</p>}
+    {c.reason && <p>{prose(c.reason)}</p>}
     {c.kind !== "metadata" && c.before.length + c.after.length > 0 && (
       <p>{shown(`${c.before.join(" ") || "none"} → ${c.after.join(" ") || "none"}`)}</p>
     )}

@@ -2,10 +2,12 @@
 import type { ComponentChildren } from "preact";
 import { href } from "../address";
 import type * as api from "../api";
-import { useAnswer } from "../live";
+import { useNow } from "../live";
 import { Badge, Lines, type Tone } from "../parts";
-import { ask, Refusal } from "../server";
-import { shown } from "../words";
+import { ask } from "../server";
+import { subjectHref, subjectName } from "../subject";
+import { isOutdated, useVerdict, type Verdict } from "../verdict";
+import { clock, kindName, prose, shown } from "../words";
 
 const tones = new Map<string, Tone>([
   ["safe", "good"],
@@ -13,65 +15,59 @@ const tones = new Map<string, Tone>([
 ]);
 const toneOf = (verdict: string) => tones.get(verdict) ?? "warn";
 
-export const Verdict = ({ of }: { of: string }) => <Badge tone={toneOf(of)}>{shown(of)}</Badge>;
-
-const unknown = (reason: string): api.Safety => ({ verdict: "unknown", reason, checks: [] });
-
-export const safetyOf = (w: api.Whatif) => w.safety ?? unknown("The response has no verdict.");
+export const VerdictBadge = ({ of }: { of: Verdict }) =>
+  isOutdated(of, useNow()) ? (
+    <Badge>
+      outdated: was {shown(of.verdict)} at {clock(of.at ?? 0)}
+    </Badge>
+  ) : (
+    <Badge tone={toneOf(of.verdict)}>{shown(of.verdict)}</Badge>
+  );
 
 const restartPlan = (broker: number) => JSON.stringify([{ kind: "restartBroker", broker }]);
 
 export const restartHref = (broker: number) => href("whatif", { plan: restartPlan(broker) });
 
-/** The last request for a verdict. Each walks all partitions on every sidecar, so a page sends one at a time. */
-let queue: Promise<unknown> = Promise.resolve();
-
-/** Keeps the verdict on a broker's restart up to date. It is undefined until the first response. */
-export function useRestartSafety(broker: number): api.Safety | undefined {
-  const { value, error, current } = useAnswer([broker], () => {
-    const response = queue.then(() => ask<api.Whatif>("whatif", { limit: 1 }, restartPlan(broker)));
-    queue = response.catch(() => {}); // the caller handles the error
-    return response;
-  });
-  if (!current) return undefined;
-  // An earlier verdict may no longer hold.
-  if (error) return unknown(error instanceof Refusal ? `The check failed: ${error.message}.` : "kraftside is not responding.");
-  return value && safetyOf(value);
-}
+export const useRestartVerdict = (broker: number) =>
+  useVerdict([broker], () => ask<api.Whatif>("whatif", { limit: 1 }, restartPlan(broker))).verdict;
 
 interface Props {
-  safety: api.Safety;
+  of: Verdict;
   /** The question that the verdict answers, if the view is about something else. The panel then omits the checks that passed. */
   question?: string;
+  /** The current problems of the brokers, the topics and the cluster. */
+  problems?: api.Finding[];
   children?: ComponentChildren;
 }
 
-export function SafetyPanel({ safety: { verdict, reason, checks, limits = [] }, question, children }: Props) {
+export function SafetyPanel({ of, question, problems = [], children }: Props) {
+  const { verdict, reason, checks, limits = [] } = of;
+  const isOld = isOutdated(of, useNow());
   const lead = checks.find((c) => c.text === reason);
+  const lines = (all: string[]) => all.length > 0 && <Lines of={all} />;
   const results = (isWanted: (verdict: string) => boolean) =>
-    checks.filter((c) => c !== lead && isWanted(c.verdict)).map((c) => `${c.text} ${c.advice ?? ""}`.trim());
-  const rows: [string, string[]][] = [
-    ["Next", lead?.advice ? [lead.advice] : []],
-    ["Also", results((v) => v === "unsafe")],
-    ["Unsure", results((v) => !tones.has(v))],
-    ["Passed", question ? [] : results((v) => v === "safe")],
-    ["Limits", question && verdict !== "safe" ? [] : limits],
-  ];
-  const filled = rows.filter(([, lines]) => lines.length);
+    lines(checks.filter((c) => c !== lead && isWanted(c.verdict)).map((c) => `${c.text} ${c.advice ?? ""}`.trim()));
+  const rows = Object.entries({
+    Next: lines(lead?.advice ? [lead.advice] : []),
+    "Open problems": verdict !== "safe" && problems.length > 0 && <Problems of={problems} />,
+    Also: results((v) => v === "unsafe"),
+    Unsure: results((v) => !tones.has(v)),
+    Passed: !question && results((v) => v === "safe"),
+    Limits: (!question || verdict === "safe") && lines(limits),
+  }).filter(([, content]) => content);
   return (
-    <section class={`answer ${toneOf(verdict)}`} aria-label="Verdict">
+    <section class={`answer ${isOld ? "plain" : toneOf(verdict)}`} aria-label="Verdict">
       {question && <h2>{question}</h2>}
-      <p class="sentence">
-        <span class="toned verdict">{shown(verdict)}.</span> {shown(reason)}
+      <p class="sentence" aria-live="polite">
+        <span class="toned verdict">{isOld ? "outdated" : shown(verdict)}.</span>{" "}
+        {isOld ? `At ${clock(of.at ?? 0)}, the verdict was ${shown(verdict)}. It will be checked again.` : prose(reason)}
       </p>
-      {filled.length > 0 && (
+      {rows.length > 0 && (
         <dl class="reasons">
-          {filled.map(([label, lines]) => (
+          {rows.map(([label, content]) => (
             <div key={label}>
               <dt>{label}</dt>
-              <dd>
-                <Lines of={lines} />
-              </dd>
+              <dd>{content}</dd>
             </div>
           ))}
         </dl>
@@ -80,3 +76,16 @@ export function SafetyPanel({ safety: { verdict, reason, checks, limits = [] }, 
     </section>
   );
 }
+
+const maxProblems = 5;
+
+const Problems = ({ of }: { of: api.Finding[] }) => (
+  <p class="wrap">
+    {of.slice(0, maxProblems).map((f, n) => (
+      <a key={n} href={subjectHref(f)}>
+        {subjectName(f)}: {shown(kindName(f.kind))}
+      </a>
+    ))}
+    {of.length > maxProblems && <a href={href("cluster")}>View all</a>}
+  </p>
+);

@@ -2,7 +2,7 @@ import type * as api from "../api";
 import type { Answer } from "../live";
 import { Answered, Badge, Card, Title } from "../parts";
 import { Table } from "../table";
-import { count, dated, number, ranges, shown, span } from "../words";
+import { count, dated, number, prose, ranges, shown, span } from "../words";
 
 export const Sidecars = ({ status }: { status: Answer<api.Status> }) => (
   <>
@@ -79,7 +79,7 @@ const Who = (s: api.Status) => (
       "Suggested action": (r) =>
         notices(r)?.map((one) => (
           <p key={one.what}>
-            {shown(one.what)}: <strong>{shown(one.do)}</strong>
+            {prose(one.what)}: <strong>{shown(one.do)}</strong>
           </p>
         )) ?? "none",
     }}

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import type * as api from "../api";
 import { Card } from "../parts";
-import { clock, dated, shown } from "../words";
+import { clock, dated, prose, shown } from "../words";
 
 interface Step {
   at: string;
@@ -47,7 +47,7 @@ export function Story(p: { events: api.StoryEvent[]; rows?: api.EvidenceRow[]; c
             <time dateTime={s.at}>{stamp(s.at, steps[n - 1]?.at)}</time>
             <span class="dim">{labels.get(s.kind) ?? "Group"}</span>
             <div>
-              {s.kind === "incident" ? <strong>{shown(s.text)}</strong> : shown(s.text)}
+              {s.kind === "incident" ? <strong>{prose(s.text)}</strong> : prose(s.text)}
               {s.last && clock(s.last) !== clock(s.at) && <span class="dim"> Last seen at {stamp(s.last, s.at)}.</span>}
               {s.quotes?.map((line) => (
                 <blockquote key={line}>{shown(line)}</blockquote>

@@ -11,8 +11,10 @@ import { roundCount } from "../timeline/samples";
 import { Timeline } from "../timeline/timeline";
 import { count, dated, minute, named, rate, shown, size } from "../words";
 import { lagColumns } from "./lag";
+import { describeValue, plotsOfSignals, Signals } from "./signals";
 import { SubjectAnswer, SubjectBadge, SubjectFolds, useDiagnosis } from "./subject";
 import { Flaws, type Reader, useReaders } from "./topics";
+import { LostOffsets, Producers } from "./writes";
 
 type Placed = api.OneTopic & api.BrokerList;
 
@@ -23,8 +25,9 @@ export function Topic({ status }: { status: Answer<api.Status> }) {
     const [topic, brokers] = await Promise.all([ask<api.OneTopic>(path), ask<api.BrokerList>("brokers")]);
     return { ...brokers, ...topic };
   });
-  // The size takes requests to the brokers, so it is measured only once, and does not delay the rest.
-  const measured = useAnswer([name], () => ask<api.OneTopic>(path, { measure: "true" }), "once").value?.size;
+  // The size and the producers take requests to the brokers, so they are measured only once, and do not delay the rest.
+  const probed = useAnswer([name], () => ask<api.OneTopic>(path, { measure: "true", producers: "true" }), "once").value;
+  const measured = probed?.size;
   const diagnosed = useDiagnosis({ kind: "topic", name }, status.value);
   const { diagnosis } = diagnosed;
   const history = diagnosis?.trafficHistory;
@@ -45,18 +48,27 @@ export function Topic({ status }: { status: Answer<api.Status> }) {
       <Answered answer={answer}>
         {(topic) => (
           <>
-            <SubjectAnswer {...diagnosed} figures={figuresOf(topic.traffic, history, measured)} />
+            <SubjectAnswer {...diagnosed} figures={figuresOf(topic.traffic, diagnosis, measured)} />
+            {diagnosis?.lostOffsets && <LostOffsets topic={name} ranges={diagnosis.lostOffsets} />}
             {diagnosis && (
               <Timeline
                 subject={{
+                  id: diagnosis.subject,
                   groups: readersOf(topic).map((r) => r.group),
                   incidents: diagnosis.incidents,
-                  plots: history ? [trafficPlot(history, !topic.traffic?.problem)] : [],
                 }}
+                plots={[...(history ? [trafficPlot(history, !topic.traffic?.problem)] : []), ...plotsOfSignals(diagnosis.signals)]}
               >
                 {() => <Unknowns traffic={topic.traffic} history={history} size={measured} />}
               </Timeline>
             )}
+            {diagnosis && (
+              <Signals
+                of={diagnosis.signals}
+                empty="No signal of this topic was measured in the last 90 s. Only busy topics have signals."
+              />
+            )}
+            {probed && <Producers {...probed} />}
             <Consumers topic={topic} readers={readersOf(topic)} />
             <Replicas {...topic} />
             <div class="card folds">
@@ -77,11 +89,13 @@ function replicationFactor(all: api.Partition[]): string {
   return lowest === highest ? `${lowest}` : `${lowest} to ${highest}`;
 }
 
-function figuresOf(traffic?: api.TopicTraffic, history?: api.TrafficHistory, measured?: api.TopicSize): Figure[] {
-  const [perSecond, usual, bytes] = [traffic?.messagesPerSecond, history?.usualNow, measured?.bytes];
+function figuresOf(traffic?: api.TopicTraffic, diagnosis?: api.SubjectDiagnosis, measured?: api.TopicSize): Figure[] {
+  const [perSecond, usual, bytes] = [traffic?.messagesPerSecond, diagnosis?.trafficHistory?.usualNow, measured?.bytes];
+  const delay = diagnosis?.signals?.find((s) => s.kind === "replicationDelay");
   const all = [
     traffic && { label: "Messages/s", value: perSecond == null ? "not known" : rate(perSecond) },
     usual !== undefined && { label: "Usual now", value: `≥ ${rate(usual)}` },
+    delay && { label: "Write delay", value: describeValue(delay) },
     measured && { label: "Size", value: bytes == null ? "not known" : `${measured.isBound ? "≥ " : ""}${size(bytes)}` },
   ];
   return all.flatMap((figure) => figure || []);

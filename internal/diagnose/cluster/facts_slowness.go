@@ -84,7 +84,8 @@ func (d *diagnosis) abnormal(kind signals.Kind) map[kafka.NodeID]*signals.Status
 }
 
 // locateDelay returns the broker that accounts for a leader's delay. That is one that responds slowly, or else the one that takes part in
-// the most slow pairs of leader and follower, less the prompt ones. It returns the leader if no broker stands out.
+// the most slow pairs of leader and follower, less the prompt ones. If no broker stands out, it is the only replica that lacks a
+// resource. Failing that, it returns the leader.
 func (d *diagnosis) locateDelay(leader kafka.NodeID, delays map[kafka.NodeID]*signals.Status) (id kafka.NodeID, isLocated bool) {
 	suspects := []kafka.NodeID{leader}
 	if f := delays[leader].Followers; f != nil {
@@ -100,10 +101,35 @@ func (d *diagnosis) locateDelay(leader kafka.NodeID, delays map[kafka.NodeID]*si
 	scores := scorePairs(delays)
 	best := slices.MaxFunc(suspects, func(a, b kafka.NodeID) int { return cmp.Compare(scores[a], scores[b]) })
 	isTied := slices.ContainsFunc(suspects, func(id kafka.NodeID) bool { return id != best && scores[id] == scores[best] })
-	if isTied || scores[best] <= 0 {
-		return leader, false
+	if !isTied && scores[best] > 0 {
+		return best, true
 	}
-	return best, true
+	if starved := d.starvedReplicas(leader, delays[leader].Followers); len(starved) == 1 {
+		return starved[0], true
+	}
+	return leader, false
+}
+
+// starvedReplicas returns the brokers that lack a resource, among a leader and the in-sync followers that are not known to be prompt.
+func (d *diagnosis) starvedReplicas(leader kafka.NodeID, checked *signals.Followers) (starved []kafka.NodeID) {
+	replicas := make(map[kafka.NodeID]bool)
+	for t := range d.Topics.All() {
+		for _, p := range t.Partitions() {
+			if p.Leader != leader {
+				continue
+			}
+			for _, id := range p.Isr {
+				replicas[id] = checked == nil || !slices.Contains(checked.Prompt, id)
+			}
+		}
+	}
+	for id, isSuspect := range replicas {
+		all := d.View.Readings.Signals(subject.OfBroker(id), d.Now)
+		if isSuspect && slices.ContainsFunc(resources, func(r resource) bool { return all.Of(r.kind) != nil && standsOut(all.Of(r.kind)) }) {
+			starved = append(starved, id)
+		}
+	}
+	return starved
 }
 
 func scorePairs(delays map[kafka.NodeID]*signals.Status) map[kafka.NodeID]int {

@@ -162,11 +162,13 @@ func (d *diagnosis) hasReplicaOf(name string) bool {
 	return false
 }
 
-// resources lists the signals that can support a cause. The others, such as a surge of traffic, may be coincidences.
-var resources = []struct {
+type resource struct {
 	kind        signals.Kind
 	clause, fix string
-}{
+}
+
+// resources lists the signals that can support a cause. The others, such as a surge of traffic, may be coincidences.
+var resources = []resource{
 	{signals.CPUThrottling, "it runs out of CPU quota", "Raise or remove its CPU limit."},
 	{signals.DiskLatency, "its disk is slow", "Check its volume's IOPS and throughput limits, its health, and what else uses it."},
 }

@@ -93,6 +93,13 @@ func TestWritesSlow(t *testing.T) {
 		"a leader that serves no follower": {
 			during(time.Minute, clustertest.Signals{1: healthy, 2: probed(0.002, 3, nodes{1, 3}, nil), 3: healthy}), warning,
 		},
+		"one check that differs from the others": {func(c *clustertest.Cluster) {
+			c.Measure(signals.Protocol, time.Minute, 0, slowFollower(3))
+			c.Measure(signals.Protocol, 5*time.Second, 0, clustertest.Signals{1: probed(0.002, 3, nodes{2, 3}, nil), 2: healthy, 3: probed(0.002, 3, nodes{1}, nodes{2})})
+		}, warning},
+		"no pair is known, and one replica has a slow disk": {
+			during(time.Minute, clustertest.Signals{1: probed(0.002, 3, nil, nil), 2: healthy, 3: healthy}, high(2, signals.DiskLatency, 0.4)), warning,
+		},
 		"only one pair is known": {during(time.Minute, clustertest.Signals{1: healthy, 2: probed(0.002, 3, nodes{1}, nil), 3: healthy}), warning},
 		"an older outage of another broker": {during(time.Minute, slowFollower(18), func(c *clustertest.Cluster) { c.Crash(3) }), []string{
 			"critical brokerDown: broker 3", "critical offlinePartitions: the cluster (effect of brokerDown)", "critical writesSlow: broker 2",

@@ -2,9 +2,11 @@ package signals
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/kraftside/kraftside/internal/platform/sorting"
+	"github.com/kraftside/kraftside/kafka"
 )
 
 const (
@@ -131,14 +133,33 @@ func (s *series) usual() (value float64, isKnown bool) {
 	return median(s.Normal), true
 }
 
-// followers returns the latest check of the followers, or nil.
+// followers divides the followers by the majority of the recent checks, because a slow one is prompt now and then, and the reverse. It
+// omits a follower on which the checks are evenly split, and returns nil if none remains.
 func (s *series) followers() *Followers {
-	for _, one := range slices.Backward(s.recent) {
-		if one.Followers != nil {
-			return one.Followers
+	lateness := make(map[kafka.NodeID]int)
+	for _, one := range s.recent {
+		if one.Followers == nil {
+			continue
+		}
+		for _, id := range one.Followers.Awaited {
+			lateness[id]++
+		}
+		for _, id := range one.Followers.Prompt {
+			lateness[id]--
 		}
 	}
-	return nil
+	found := new(Followers)
+	for _, id := range slices.Sorted(maps.Keys(lateness)) {
+		if lateness[id] > 0 {
+			found.Awaited = append(found.Awaited, id)
+		} else if lateness[id] < 0 {
+			found.Prompt = append(found.Prompt, id)
+		}
+	}
+	if found.Awaited == nil && found.Prompt == nil {
+		return nil
+	}
+	return found
 }
 
 // growth returns the increase per millisecond if the signal has a limit and has risen steadily in the last complete minutes, and otherwise

@@ -25,7 +25,7 @@ type Status struct {
 	AbnormalSince int64
 	IsAboveOthers bool
 	Pressure      Pressure
-	// Followers is the latest check of a leader's followers, or nil.
+	// Followers sums up the recent checks of a leader's followers, or nil.
 	Followers *Followers
 	// Brokers is the number of brokers that a topic's signal is measured on.
 	Brokers int

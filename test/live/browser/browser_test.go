@@ -75,7 +75,9 @@ func TestApplication(t *testing.T) {
 	play(t, "application", pageURL.FindString(withToken), nil)
 }
 
-func TestRecording(t *testing.T) {
+func TestRecording(t *testing.T) { playRecording(t) }
+
+func playRecording(t testing.TB) {
 	demo := func(flags ...string) string {
 		return serving(t, kraftsidebin.Path(t), append([]string{"demo", "--http.listen", "127.0.0.1:0", "--admin.listen="}, flags...)...)
 	}
@@ -90,6 +92,7 @@ func BenchmarkPage(b *testing.B) {
 	b.Setenv("SCREENSHOT", "1")
 	playCluster(b, "cluster")
 	playSubjects(b)
+	playRecording(b)
 	play(b, "frames", large.serve(b), nil)
 }
 

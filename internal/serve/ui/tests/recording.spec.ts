@@ -23,6 +23,8 @@ for (const [colorScheme, width] of looks) {
     await expect(page.locator(".signals .stands-out")).toContainText([/Response time.*other brokers/, /CPU throttling/]);
     await expect(page.getByRole("img", { name: /^Response time over time/ }).locator(".others")).toHaveAttribute("d", /Z$/);
     await keep("broker");
+    if (process.env.SCREENSHOT && colorScheme === "light" && width > 390)
+      await page.screenshot({ path: "../../../docs/images/signals.png" });
     await link(page, "View the incident").click();
     await expect(page.locator(".story")).toContainText(/Signal.*CPU throttling/);
     await keep("incident");
@@ -90,7 +92,7 @@ test("a broker that is out of sync has an incident, links to its partitions, and
   await page.goto(early("#/incidents"));
   await expect(page.locator("tr", { hasText: "broker 3" })).toContainText(/replica lagging.*ongoing/);
   await link(page, /^replica lagging/).click();
-  await expect(page.locator(".chart .band")).toHaveCount(1);
+  await expect(page.locator(".lane:not(.outages) .band")).toHaveCount(1);
   await expect(page.locator(".cause-label")).toHaveCount(0); // neither its restart nor another incident's cause
   await page.goto(early("#/broker?id=1"));
   await verdict(page).getByRole("link", { name: "broker 3: replica lagging" }).click();

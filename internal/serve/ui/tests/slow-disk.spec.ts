@@ -13,13 +13,13 @@ for (const [colorScheme, width] of looks) {
     await expect(page.locator(".signals .stands-out", { hasText: "Disk latency" })).toContainText(/usually.*other brokers/);
     await says(page, "Can I restart");
     await keep("broker");
-    if (colorScheme === "light" && width > 390) await page.screenshot({ path: "../../../docs/images/signals.png" });
     await link(page, "View the incident").click();
     await expect(page.locator(".story")).toContainText("disk latency");
     await keep("incident");
     await page.goto("#/topic?name=orders");
     await expect(answer(page)).toContainText("Write delay");
     await says(page, "at least 1 producer ID");
+    await expect(link(page, "View the cause: broker 2")).toBeVisible();
     await keep("topic");
     await link(page, "Risks").click();
     await says(page, "only 1 voter");

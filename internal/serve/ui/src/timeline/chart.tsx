@@ -3,7 +3,7 @@ import { scaleTime, scaleUtc } from "d3-scale";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type * as api from "../api";
 import { lacks } from "../parts";
-import { utc } from "../preferences";
+import { isPhone, utc } from "../preferences";
 import { stamp } from "../words";
 import { Crosshair, CursorTime, tracking } from "./crosshair";
 import { listen, type Move } from "./gestures";
@@ -143,7 +143,8 @@ function Ticks(scale: Scale) {
   const [x, ticks] = [scaleOf(scale), ticksOf(scale)];
   const digits = ticks.some((t) => t.getMilliseconds()) ? 23 : ticks.some((t) => t.getSeconds()) ? 19 : 16;
   const label = (time: string) => (time.endsWith("00:00:00.000") ? time.slice(0, 10) : time.slice(11, digits));
-  const fits = (t: Date) => x(t) + 3.5 * label(stamp(+t)).length < scale.width; // a character is about 7 pixels wide
+  const halfWidth = (t: Date) => 3.5 * label(stamp(+t)).length; // a character is about 7 pixels wide
+  const fits = (t: Date) => x(t) + halfWidth(t) < scale.width && (!isPhone.value || x(t) > halfWidth(t));
   const stride = Math.ceil((7 * (digits - 9) * ticks.length) / Math.max(scale.width, 1)); // so that the labels do not touch
   return (
     <>

@@ -213,7 +213,7 @@ const namedAtMost = 30;
 const reveal = (card: HTMLElement | null) => card?.scrollIntoView({ block: "nearest" });
 
 const Chosen = ({ changes }: { changes: Change[] }) => (
-  <div ref={reveal}>
+  <div ref={reveal} class="chosen">
     <Card title="Selected changes">
       <Table
         label="Selected changes"

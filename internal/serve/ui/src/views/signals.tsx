@@ -7,7 +7,7 @@ import { roundCount } from "../timeline/samples";
 import { clock, count, minute, number, rate, second, shown, size, span } from "../words";
 
 const formats = new Map<string, (value: number) => string>([
-  ["seconds", (value) => (value > 0 && value < 0.001 ? "under 1 ms" : span(value * second))],
+  ["seconds", (value) => (value > 0 && value < 0.001 ? "under 1 ms" : span(Math.floor(value * second)))],
   ["ratio", (value) => `${Math.round(100 * value)}%`],
   ["perSecond", (value) => `${rate(value)}/s`],
   ["bytes", size],
@@ -49,7 +49,7 @@ export const plotsOfSignals = (all: api.Signal[] = []): Plot[] =>
     };
   });
 
-/** Shows all signals side by side, and those that stand out first. */
+/** Shows all signals side by side, and first those in which the broker differs from the others. */
 export function Signals({ of = [], empty }: { of?: api.Signal[]; empty: string }) {
   const starts = of.flatMap((s) => s.history.map((m) => Date.parse(m.start)));
   const period = { from: Math.min(...starts), to: Math.max(...starts) + minute };
@@ -59,7 +59,7 @@ export function Signals({ of = [], empty }: { of?: api.Signal[]; empty: string }
         <>
           <ul class="signals">
             {of
-              .toSorted((a, b) => Number(standsOut(b)) - Number(standsOut(a)))
+              .toSorted((a, b) => Number(b.aboveOthers) - Number(a.aboveOthers) || Number(standsOut(b)) - Number(standsOut(a)))
               .map((s) => (
                 <Tile key={s.kind} signal={s} period={period} />
               ))}

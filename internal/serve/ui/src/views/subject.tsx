@@ -13,7 +13,8 @@ export interface Diagnosed {
   diagnosis?: api.SubjectDiagnosis;
   error?: Error;
   affected?: api.AffectedGroups;
-  explainedBy?: api.FindingID;
+  /** The broker, the topic or the cluster under which the problem is reported. */
+  explainedBy?: { subject?: api.Subject };
   /** Whether the answer is current, and not only the last known one. */
   current: boolean;
 }
@@ -29,7 +30,7 @@ export function useDiagnosis(subject: api.Subject, status?: api.Status): Diagnos
     diagnosis,
     error,
     affected: reported.find((f) => f.kind === answer.kind)?.affectedGroups ?? lead?.affectedGroups,
-    explainedBy: lead?.explainedBy,
+    explainedBy: lead ? lead.explainedBy : diagnosis.diagnosis.related?.find((f) => f.subject && f.kind === answer.kind),
     current: !error && !diagnosis.notCurrent,
   };
 }

@@ -62,7 +62,7 @@ test("on a phone, an alert's link shows the whole answer without scrolling", asy
   await page.setViewportSize({ width: 390, height: 844 });
   await signIn(page);
   await page.goto("#/incidents");
-  const incidents = page.locator("[data-column=Problem] a");
+  const incidents = page.locator("tr", { hasText: "ongoing" }).locator("[data-column=Problem] a");
   await expect(incidents.first()).toBeVisible();
   for (const address of [group, ...(await incidents.evaluateAll((all) => all.map((a) => a.getAttribute("href") ?? "")))]) {
     await page.goto("#/nothing");

@@ -2,7 +2,7 @@ import { accessible, expect, link, says, test } from "./common";
 
 test("a healthy cluster gets one calm line", async ({ page }) => {
   await page.goto("");
-  await expect(page.locator(".calm-line")).toHaveText("no problem seenNo group or broker needs attention.");
+  await expect(page.locator(".calm-line")).toHaveText("no problem seenNo group or broker needs attention.View 2 risks");
   await accessible(page);
   await page.goto("#/group?id=checkout");
   await expect(page.getByRole("region", { name: "Answer" })).toContainText("checkout is keeping up: 3 members, 12 partitions");

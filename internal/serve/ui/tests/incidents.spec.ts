@@ -41,6 +41,7 @@ test("a span of the timeline leads to its incident, whose report can be copied",
   await link(page, "billing: stalled").click();
   await says(page, /billing was stalled.*Finding at the time.*billing is stuck at offset 1200/);
   await page.screenshot({ path: "../../../bin/gallery/ended-incident.png" });
+  await page.getByRole("button", { name: "UTC" }).click(); // the API's report uses UTC
   await page.getByRole("button", { name: "Copy report" }).click();
   await says(page, "Copied");
   const { markdown } = await (await request.get("v1/report?group=billing&incident=8")).json();

@@ -69,7 +69,7 @@ function LaneName({ group }: { group: string }) {
   const characters = [...named(group)];
   if (characters.length < longName) return <GroupLink id={group} />;
   return (
-    <a class="long" href={href("group", { id: group })} title={named(group)} aria-label={named(group)}>
+    <a class="long" href={href("group", { id: group })} title={named(group)}>
       <span>{characters.slice(0, -keptEnd).join("")}</span>
       <span>{characters.slice(-keptEnd).join("")}</span>
     </a>

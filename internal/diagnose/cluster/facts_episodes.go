@@ -2,14 +2,15 @@ package cluster
 
 import (
 	"cmp"
+	"iter"
+	"maps"
+	"slices"
+
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/platform/sorting"
 	"github.com/kraftside/kraftside/internal/replay/history"
 	"github.com/kraftside/kraftside/kafka"
-	"iter"
-	"maps"
-	"slices"
 )
 
 // episode is a series of outages of one broker, oldest first. It is empty if the history shows none.
@@ -25,7 +26,7 @@ func findEpisodes(entries iter.Seq[*history.Entry], now int64, down []kafka.Node
 			delete(all, s.Broker)
 		}
 		// A restart that may be planned does not revive an episode that has ended.
-		if e := all[s.Broker]; (s.IsControlled || s.IsPolled) && len(e) >= engine.MinRecurrences && !e.isRecurring(s.At) {
+		if e := all[s.Broker]; (s.IsControlled || s.IsPolled) && len(e) >= engine.MinRecurrences && !e.mayBePlanned() && !e.isRecurring(s.At) {
 			delete(all, s.Broker)
 		}
 		// The restart that has applied a bad change was no failure itself.
@@ -97,10 +98,19 @@ func (e episode) provesCrash() bool {
 	return slices.ContainsFunc(e, func(s engine.BrokerStop) bool { return s.Starts > 1 || s.IsCrash })
 }
 
+// maxPlannedRestarts is how often an operator may restart one broker, to try a change, undo it and try another.
+const maxPlannedRestarts = 5
+
+// mayBePlanned reports whether the episode consists of a few controlled restarts, each of which worked and interrupted no partition.
+func (e episode) mayBePlanned() bool {
+	isHarmless := func(s engine.BrokerStop) bool { return s.IsControlled && s.Starts <= 1 && !s.HadImpact }
+	return len(e) <= maxPlannedRestarts && engine.Every(e, isHarmless)
+}
+
 // isRecurring reports whether the broker keeps failing at the given time. One that is running does until it has lasted twice as
 // long as it did between any two of its last outages.
 func (e episode) isRecurring(now int64) bool {
-	if len(e) == 0 {
+	if len(e) == 0 || e.mayBePlanned() {
 		return false
 	}
 	last := e.last()

@@ -24,7 +24,8 @@ var brokerFlapping = defineForBroker(rule{
 	Manual: engine.Manual{
 		Meaning: "A broker keeps crashing, restarting or freezing.",
 		Evidence: "The broker has gone down three times, with at most 10 min between one outage and the next. Rolling " +
-			"restarts do not count. It is critical if partitions were unavailable, or if two groups have stopped with it.",
+			"restarts do not count, and neither do up to five controlled restarts that left all partitions available. " +
+			"It is critical if partitions were unavailable, or if two groups have stopped with it.",
 		Confirm: "`kraftside history` shows the broker's outages.",
 		Fix:     "Find out why the broker fails. Another restart does not help.",
 	},

@@ -1,14 +1,16 @@
 package cluster_test
 
 import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/test/harness/clustertest"
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-	"testing"
-	"time"
 )
 
 // cycle takes a broker down, and brings it back after 20 s for the given time.
@@ -30,6 +32,14 @@ func TestBrokerFlapping(t *testing.T) {
 			}
 			cycle(c, 2, c.Crash, false, 0)
 			c.Readings.Update(2, func(n *readings.Node) { n.StoppedGroups = groups })
+		}
+	}
+	restarts := func(id kafka.NodeID, times int) func(*clustertest.Cluster) {
+		return func(c *clustertest.Cluster) {
+			for range times - 1 {
+				cycle(c, id, c.ShutDown, true, 4*time.Minute)
+			}
+			cycle(c, id, c.ShutDown, true, 0)
 		}
 	}
 	clustertest.CheckRule(t, "brokerFlapping", clustertest.Cases{
@@ -62,12 +72,9 @@ func TestBrokerFlapping(t *testing.T) {
 			}
 			cycle(c, 3, c.Crash, true, 0)
 		}, []string{"critical brokerFlapping: broker 3"}},
-		"controlled shutdowns that have ended": {func(c *clustertest.Cluster) {
-			for range 2 {
-				cycle(c, 1, c.ShutDown, true, 4*time.Minute)
-			}
-			cycle(c, 1, c.ShutDown, true, 0)
-		}, []string{"warning brokerFlapping: broker 1"}},
+		"an operator restarts it three times":       {restarts(1, 3), nil},
+		"a probe keeps restarting it":               {restarts(1, 6), []string{"warning brokerFlapping: broker 1"}},
+		"the only replica is restarted three times": {restarts(3, 3), []string{"critical brokerFlapping: broker 3"}},
 		"repeated freezes": {func(c *clustertest.Cluster) {
 			for range 2 {
 				cycle(c, 2, c.Crash, false, 3*time.Minute)

@@ -53,7 +53,7 @@ func (d *diagnosis) checkWritesLost() {
 		text.Remedy = "Compare those offsets with the messages' source, and resend what is missing."
 	}
 	if lost.Committed > 0 {
-		f.Severity, f.Pending = engine.Critical, engine.OutagePending
+		f.Severity, f.Pending = engine.Critical, engine.LastedPending
 		text.Impact = fmt.Sprintf("At least %d had been committed, so no producer resends them, and consumers may have read them.", lost.Committed)
 		text.Evidence = "The new leader lacks " + humanize.And(ranges[:min(len(ranges), named)]) + "."
 		text.Remedy = "Resend those messages from their source."

@@ -23,6 +23,6 @@ const (
 const (
 	// OutagePending outlasts a leader election, and the return of a replica after a short pause.
 	OutagePending = 15 * second
-	// LastedPending is one further evaluation, for a finding whose evidence has had to last already.
+	// LastedPending is one further evaluation, for a finding whose evidence has had to last already, or cannot be undone.
 	LastedPending = second
 )

@@ -76,7 +76,7 @@ func TestMeter(t *testing.T) {
 		leader.end += 5
 		last = read()
 	}
-	require.Equal(t, &readings.ReplicaLag{Lag: 400, Span: readings.TrendSpan, Copied: 200, Written: 100}, last.Adding)
+	require.Equal(t, &readings.ReplicaLag{Lag: 400, Span: readings.TrendSpan, Copied: 200, Written: 100, Needs: 4 * readings.TrendSpan}, last.Adding)
 
 	c.Metadata(`PartitionChangeRecord {"topicId":"$1","partitionId":0,"isr":[1]}`)
 	require.Equal(t, &readings.ReplicaLag{Lag: 400}, read().Lagging)
@@ -95,4 +95,13 @@ func TestFinishedReplicaCountsAsProgress(t *testing.T) {
 	tr.add(map[partition]position{a: {0, 50}, b: {0, 70}}, &selection{leaders: map[partition]kafka.NodeID{a: 1, b: 1}}, 1000)
 	lag := tr.add(map[partition]position{b: {0, 70}}, &selection{leaders: map[partition]kafka.NodeID{b: 1}}, 2000)
 	require.Equal(t, &readings.ReplicaLag{Lag: 70, Span: 1000, Copied: 50}, lag)
+}
+
+func TestForecastFollowsTheSlowestReplica(t *testing.T) {
+	small, large := partition{Topic: "clicks"}, partition{Topic: "images"}
+	selected := &selection{leaders: map[partition]kafka.NodeID{small: 1, large: 1}}
+	var tr trend
+	tr.add(map[partition]position{small: {0, 10_000}, large: {0, 400}}, selected, 0)
+	lag := tr.add(map[partition]position{small: {9000, 10_000}, large: {100, 400}}, selected, 60_000)
+	require.EqualValues(t, 180_000, lag.Needs)
 }

@@ -2,6 +2,9 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
+	"strings"
+
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
@@ -12,8 +15,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/shortanswer"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/kafka"
-	"slices"
-	"strings"
 )
 
 // This file has the wording that the rules about replication share.
@@ -126,19 +127,18 @@ func describeReplicaLag(lag *readings.ReplicaLag) string {
 	if lag.IsPartial {
 		behind = "It is at least " + humanize.Count(lag.Lag, "message") + " behind"
 	}
-	gained := lag.Copied - lag.Written
+	const week = 7 * 24 * hour
 	switch {
 	case lag.Span < minForecastSpan || lag.IsPartial:
 		return behind + "."
 	case lag.Copied == 0:
 		return behind + ", and has copied nothing for " + engine.Roughly(measure.AtLeast(lag.Span)) + "."
-	case gained <= 0:
+	case lag.Copied <= lag.Written:
 		return behind + ", and is not catching up."
+	case lag.Needs == 0:
+		return behind + "."
+	case lag.Needs > week:
+		return behind + ", and needs more than a week to catch up at this rate."
 	}
-	const week = 7 * 24 * hour
-	needs := float64(lag.Lag) / float64(gained) * float64(lag.Span)
-	if needs > week {
-		return behind + ", and needs more than a week to catch up."
-	}
-	return behind + ", and will catch up in about " + engine.Roughly(measure.Exact(max(int64(needs), second))) + "."
+	return behind + ", and needs about " + engine.Roughly(measure.Exact(max(lag.Needs, second))) + " to catch up at this rate."
 }

@@ -17,6 +17,8 @@ type ReplicaLag struct {
 	Span    int64 `json:"span"`
 	Copied  int64 `json:"copied"`
 	Written int64 `json:"written"`
+	// Needs is how many milliseconds the slowest replica needs to catch up at its rate in that span. It is 0 if a replica has not gained.
+	Needs int64 `json:"needs,omitempty"`
 }
 
 // TrendSpan is the ReplicaLag.Span, in milliseconds, of replicas that have been measured for long enough. A throttled follower fetches

@@ -2,10 +2,11 @@ package clustertest
 
 import (
 	"fmt"
+	"time"
+
 	"github.com/kraftside/kraftside/internal/facts/readings"
 	"github.com/kraftside/kraftside/internal/facts/throttle"
 	"github.com/kraftside/kraftside/kafka"
-	"time"
 )
 
 // SetISR changes a topic's ISR, and keeps its leader.
@@ -44,5 +45,9 @@ func (c *Cluster) Measured(id kafka.NodeID, reading readings.Replicas) {
 }
 
 func ReplicaTrend(lag, copied, written int64) *readings.ReplicaLag {
-	return &readings.ReplicaLag{Lag: lag, Span: readings.TrendSpan, Copied: copied, Written: written}
+	trend := &readings.ReplicaLag{Lag: lag, Span: readings.TrendSpan, Copied: copied, Written: written}
+	if copied > written {
+		trend.Needs = lag * readings.TrendSpan / (copied - written)
+	}
+	return trend
 }

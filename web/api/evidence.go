@@ -47,8 +47,12 @@ type EvidenceProblem struct {
 	Headline string `json:"headline"`
 	// Since is the onset. It is absent if that is unknown.
 	Since Time `json:"since,omitzero"`
+	// SinceIsBound is true if the problem began at or before [EvidenceProblem.Since], because its start was not observed.
+	SinceIsBound bool `json:"sinceIsBound,omitempty"`
 	// End is present if the problem has ended.
 	End Time `json:"end,omitzero"`
+	// EndIsBound is true if the problem ended at or before [EvidenceProblem.End], because its end was not observed.
+	EndIsBound bool `json:"endIsBound,omitempty"`
 	// Incident is the ID of its incident, if it has one.
 	Incident string `json:"incident,omitempty"`
 	// Rows holds the evidence, strongest first.

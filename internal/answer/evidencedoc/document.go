@@ -85,11 +85,17 @@ func describeCalm(e *api.EvidenceReport) string {
 }
 
 func headlineOf(p *api.EvidenceProblem, clock humanize.Clock) string {
+	stamp := func(at api.Time, isBound bool) string {
+		if isBound {
+			return clock.TimeOfDay(int64(at)) + " or earlier"
+		}
+		return clock.TimeOfDay(int64(at))
+	}
 	switch {
 	case p.End != 0:
-		return p.Headline + " That was from " + clock.TimeOfDay(int64(p.Since)) + " to " + clock.TimeOfDay(int64(p.End)) + "."
+		return p.Headline + " That was from " + stamp(p.Since, p.SinceIsBound) + " to " + stamp(p.End, p.EndIsBound) + "."
 	case p.Since != 0:
-		return p.Headline + " Onset: " + clock.TimeOfDay(int64(p.Since)) + "."
+		return p.Headline + " Onset: " + stamp(p.Since, p.SinceIsBound) + "."
 	}
 	return p.Headline
 }

@@ -85,3 +85,10 @@ func TestAnEventStaysWithItsBestMatch(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(printed(e), "shared"))
 	require.Len(t, e.Problems[1].Rows, 1)
 }
+
+func TestUnobservedTimesAreBounds(t *testing.T) {
+	ongoing := &api.EvidenceProblem{Headline: "It is slow.", Since: 60_000, SinceIsBound: true}
+	assert.Equal(t, "It is slow. Onset: 00:01:00 or earlier.", headlineOf(ongoing, clock))
+	ended := &api.EvidenceProblem{Headline: "It was slow.", Since: 60_000, End: 120_000, EndIsBound: true}
+	assert.Equal(t, "It was slow. That was from 00:01:00 to 00:02:00 or earlier.", headlineOf(ended, clock))
+}

@@ -146,7 +146,7 @@ func (f *Facts) ofFinding(group string, found *api.Finding) problem {
 		p.Group = group
 	}
 	if found.Since != nil {
-		p.Since = *found.Since
+		p.Since, p.SinceIsBound = *found.Since, found.SinceIsBound
 	}
 	if found.Severity == string(diagnose.Info) {
 		p.Rows = []api.EvidenceRow{evidence.State(evidence.Facts, "", humanize.Escape(found.Evidence), evidence.FactsScore).EvidenceRow}
@@ -181,10 +181,10 @@ func (f *Facts) withIncidents(all []problem) []problem {
 func ofIncident(i *api.Incident) problem {
 	p := problem{
 		Subject: i.Subject, Group: i.Group, Kind: i.Finding.Kind, Severity: i.Severity, Headline: describe.Story(i) + ".",
-		Since: i.Start, Incident: i.ID, Rows: i.Evidence, explainedBy: i.ExplainedBy,
+		Since: i.Start, SinceIsBound: i.StartIsBound, Incident: i.ID, Rows: i.Evidence, explainedBy: i.ExplainedBy,
 	}
 	if i.HasEnded() {
-		p.End = *i.End
+		p.End, p.EndIsBound = *i.End, i.EndIsBound
 	}
 	if i.Cohort != nil {
 		p.Headline = humanize.Escape(i.Cohort.Summary) + " For example, " + p.Headline

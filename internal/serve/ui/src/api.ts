@@ -424,7 +424,9 @@ export interface EvidenceProblem {
   severity: string;
   headline: string;
   since?: string;
+  sinceIsBound?: boolean;
   end?: string;
+  endIsBound?: boolean;
   incident?: string;
   rows: Array<EvidenceRow>;
 }

@@ -27,12 +27,15 @@ func (p Permission) String() string {
 	return aclset.OperationName(p.Operation) + " on " + aclset.ResourceName(p.Kind) + " " + humanize.Name(p.Name)
 }
 
-// MayBeTakenBy reports whether an ACL change can remove the permission. Kafka's tools change several ACLs at once, and restoring another
+// MayBeTakenBy reports whether an ACL change can remove the permission. Kafka's tools change several ACLs together, and restoring another
 // of those would not restore access.
 func (p Permission) MayBeTakenBy(c Change) bool {
-	acl := aclset.ACL(*c.Acl)
-	isGrant := c.Kind == delta.AclCreated && acl.PermissionType != aclset.Deny // the first ACL closes an open resource
-	return isGrant || acl.Governs(p.Operation)
+	return c.IsGrant() || aclset.ACL(*c.Acl).Governs(p.Operation) // the first ACL closes an open resource
+}
+
+// IsGrant reports whether the change creates an ACL that allows something.
+func (c Change) IsGrant() bool {
+	return c.Kind == delta.AclCreated && c.Acl.PermissionType != aclset.Deny
 }
 
 // DescribeLoss words an ACL change that took a permission away. clients is the plural noun for those that needed it.

@@ -2,6 +2,9 @@ package group
 
 import (
 	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/image"
@@ -12,8 +15,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
 	"github.com/kraftside/kraftside/internal/text/wording"
-	"slices"
-	"strings"
 )
 
 // neededPermissions returns what a consumer needs for its group and its affected topics.
@@ -129,7 +130,7 @@ func (q *inquiry) lossOf(p engine.Permission, c engine.Change) fact {
 	}
 	before, after := q.around(c)
 	candidates := before.acls().Readers(p.Kind, p.Name)
-	if isGrant := c.Kind == delta.AclCreated && c.Acl.PermissionType != aclset.Deny; !isGrant {
+	if !c.IsGrant() {
 		candidates = append(candidates, c.Acl.Principal)
 	}
 	if q.principals() == nil {

@@ -58,12 +58,15 @@ func (j *Judgment) conditional() string {
 }
 
 // Describe returns the reason for the verdict, in complete sentences.
-func (j *Judgment) Describe() string {
+func (j *Judgment) Describe() string { return j.describeAs("One cause", "A likely cause") }
+
+// describeAs begins a supported cause with one of two noun phrases.
+func (j *Judgment) describeAs(proven, likely string) string {
 	switch {
 	case j.Verdict == rootcause.Supported && j.Clause != "" && j.IsProven:
-		return engine.JoinSentences("One cause is that "+j.Clause+".", j.FullText())
+		return engine.JoinSentences(proven+" is that "+j.Clause+".", j.FullText())
 	case j.Verdict == rootcause.Supported && j.Clause != "":
-		return engine.JoinSentences("A likely cause is that "+j.Clause+".", j.FullText())
+		return engine.JoinSentences(likely+" is that "+j.Clause+".", j.FullText())
 	case j.Condition != "":
 		return j.conditional()
 	}
@@ -112,20 +115,9 @@ func AddFurtherCauses(why *shortanswer.Parts, all []Judgment) {
 	}
 	for i := 1; i < len(all) && all[i].Verdict == rootcause.Supported; i++ {
 		if isEffect := lead.IsByComparison && all[i].isOnlyEffect; !all[i].IsByComparison && !isEffect {
-			why.Add(shortanswer.Why, shortanswer.Detail, all[i].describeFurther())
+			why.Add(shortanswer.Why, shortanswer.Detail, all[i].describeAs("Another cause", "Another likely cause"))
 		}
 	}
-}
-
-// describeFurther is like Describe for a cause that follows the leading one, and must not read as the cause of that one.
-func (j *Judgment) describeFurther() string {
-	switch {
-	case j.Clause == "":
-		return j.Describe()
-	case j.IsProven:
-		return engine.JoinSentences("Another cause is that "+j.Clause+".", j.FullText())
-	}
-	return engine.JoinSentences("Another likely cause is that "+j.Clause+".", j.FullText())
 }
 
 // Because returns the start of the sentence that states a supported cause.

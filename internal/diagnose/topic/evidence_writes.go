@@ -3,6 +3,11 @@ package topic
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+
 	"github.com/kraftside/kraftside/delta"
 	"github.com/kraftside/kraftside/image"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
@@ -13,10 +18,6 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/traffic"
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/kafkacmd"
-	"slices"
-	"sort"
-	"strconv"
-	"strings"
 )
 
 // This file answers why a topic receives fewer messages. No record says who writes a topic, so a change is a cause only if it can
@@ -212,7 +213,7 @@ func (d *diagnosis) writeRevokedBy(c engine.Change, topic string) *writeCause {
 		return decision == aclset.Allowed || decision == aclset.NoACL && wasOpen
 	}
 	principal := c.Acl.Principal
-	if isGrant := c.Kind == delta.AclCreated && c.Acl.PermissionType != aclset.Deny; isGrant {
+	if c.IsGrant() {
 		principal = "" // a principal that no ACL names
 	}
 	candidates := []string{principal}

@@ -66,15 +66,16 @@ type aclEntry struct {
 }
 
 func (e *aclEntry) matches(principal string, host Host, op int8) bool {
-	// As in Kafka, only entries that allow an operation imply others.
-	return !e.ignored && (e.principal == wildcardPrincipal || e.principal == principal) &&
-		(e.operation == opAll || e.operation == op || !e.deny && implies(e.operation, op)) &&
+	return !e.ignored && (e.principal == wildcardPrincipal || e.principal == principal) && governs(e.operation, e.deny, op) &&
 		e.host.matches(host)
 }
 
 // Governs reports whether an ACL allows or denies an operation.
-func (a ACL) Governs(op int8) bool {
-	return a.Operation == opAll || a.Operation == op || a.PermissionType != Deny && implies(a.Operation, op)
+func (a ACL) Governs(op int8) bool { return governs(a.Operation, a.PermissionType == Deny, op) }
+
+// As in Kafka, only entries that allow an operation imply others.
+func governs(named int8, isDeny bool, op int8) bool {
+	return named == opAll || named == op || !isDeny && implies(named, op)
 }
 
 // implies reports whether permission for the allowed operation also permits op.

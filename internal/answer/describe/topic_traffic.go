@@ -18,11 +18,11 @@ func describeTraffic(t *api.TopicTraffic) string {
 	case t.SampleMs > 0 && t.LastWriteMaxAgeMs == nil:
 		return "It received no message in a sample of " + humanize.Seconds(t.SampleMs) + ". Only a running kraftside learns what is usual."
 	case t.SampleMs > 0:
-		return "It received " + wording.MessageRate(*t.MessagesPerSecond) + " in a sample of " + humanize.Seconds(t.SampleMs) + "."
+		return "It grew by " + wording.OffsetRate(*t.MessagesPerSecond) + " in a sample of " + humanize.Seconds(t.SampleMs) + "."
 	case t.LastWriteMaxAgeMs == nil:
 		return "It has received no message for at least " + humanize.Seconds(*t.LastWriteMinAgeMs) + "."
 	case *t.MessagesPerSecond == 0:
 		return "Its last write was " + traffic.DescribeLastWrite(t) + "."
 	}
-	return "It has been receiving " + wording.MessageRate(*t.MessagesPerSecond) + ", and its last write was " + traffic.DescribeLastWrite(t) + "."
+	return "It has been growing by " + wording.OffsetRate(*t.MessagesPerSecond) + ", and its last write was " + traffic.DescribeLastWrite(t) + "."
 }

@@ -95,7 +95,7 @@ func TestTopicsShowTraffic(t *testing.T) {
 	require.Contains(t, run("topics", "--scheme=kafka"), "SIZE HASH GROUPS")
 	require.Contains(t, run("topics", "clicks"), "rate 10/s last write within 10 s size unknown")
 	require.Contains(t, run("topics", "clicks", "-o", "json"), `"messagesPerSecond": 10,`)
-	require.Contains(t, run("explain", "--topic", "clicks"), "It has been receiving 10 messages per second, and its last write was within 10 s.")
+	require.Contains(t, run("explain", "--topic", "clicks"), "It has been growing by 10 offsets per second, and its last write was within 10 s.")
 }
 
 func TestGroupsOfTopic(t *testing.T) {

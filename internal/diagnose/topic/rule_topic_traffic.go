@@ -3,6 +3,8 @@ package topic
 import (
 	"cmp"
 	"fmt"
+	"slices"
+
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/diagnose/rootcause"
 	"github.com/kraftside/kraftside/internal/facts/measure"
@@ -13,7 +15,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/rebalance"
-	"slices"
 )
 
 // These are the kinds of findings about a topic's traffic. facts_traffic.go decides which topics have one.
@@ -107,8 +108,8 @@ func (d *diagnosis) checkTrafficDropped() {
 	if p := d.trafficProblemOfKind(); p != nil {
 		d.addTrafficFinding(p, engine.Finding{SinceIsBound: true}, wording.Diagnosis{
 			Summary: p.subjectWith("has lost most of its", "have lost most of their") + " traffic for " + p.describeLasted(),
-			Impact: fmt.Sprintf("%s gets %s, instead of at least %s.",
-				p.pronoun(), wording.MessageRate(p.Rate), wording.Rate(float64(p.Shift.Usual))),
+			Impact: fmt.Sprintf("%s grows by %s, instead of at least %s.",
+				p.pronoun(), wording.OffsetRate(p.Rate), wording.Rate(float64(p.Shift.Usual))),
 			Remedy: "Check that all of its producers are running, and search their logs for errors.",
 		})
 	}
@@ -118,8 +119,8 @@ func (d *diagnosis) checkTrafficSurged() {
 	if p := d.trafficProblemOfKind(); p != nil {
 		d.addTrafficFinding(p, engine.Finding{SinceIsBound: true}, wording.Diagnosis{
 			Summary: p.subjectWith("has", "have") + " had a surge of traffic for " + p.describeLasted(),
-			Impact: fmt.Sprintf("%s gets %s messages per second. The highest rate in the last %s was about %s.", p.pronoun(),
-				wording.Rate(p.Rate), humanize.Millis(engine.RoundForecast(min(p.since-p.WatchedSince, 7*24*hour))),
+			Impact: fmt.Sprintf("%s grows by %s. The highest rate in the last %s was about %s.", p.pronoun(),
+				wording.OffsetRate(p.Rate), humanize.Millis(engine.RoundForecast(min(p.since-p.WatchedSince, 7*24*hour))),
 				wording.Rate(float64(p.Shift.Usual))),
 			Remedy: "Unless it is a planned backfill, look for a loop or a retry storm in its producers. Watch the disks and its consumers' lag.",
 		})
@@ -141,8 +142,8 @@ func (d *diagnosis) checkPartitionsIdle() {
 	}
 	text := wording.Diagnosis{
 		Summary: p.subjectWith("has", "have") + " received messages in only some partitions for " + p.describeLasted(),
-		Impact: fmt.Sprintf("%s gets %s in %d of its %d partitions (%s), instead of %d or more.", p.pronoun(),
-			wording.MessageRate(p.Rate), len(written), topic.NumPartitions(), engine.SomePartitions(engine.Partitions{p.Topic: written}),
+		Impact: fmt.Sprintf("%s grows by %s in %d of its %d partitions (%s), instead of %d or more.", p.pronoun(),
+			wording.OffsetRate(p.Rate), len(written), topic.NumPartitions(), engine.SomePartitions(engine.Partitions{p.Topic: written}),
 			int(p.Shift.Usual)),
 		Remedy: "Check whether a release has changed its producers' keys or partitioner. More consumers would not help.",
 	}
@@ -211,7 +212,7 @@ func (p *trafficProblem) describeNormal() string {
 	case p.CutUntil == 0 || p.RateBefore < 0.1:
 		return "The longest usual pause of " + humanize.Name(p.Topic) + " is " + humanize.Seconds(p.LongestPause) + "."
 	}
-	text := p.pronoun() + " had been getting " + wording.MessageRate(p.RateBefore) + "."
+	text := p.pronoun() + " had been growing by " + wording.OffsetRate(p.RateBefore) + "."
 	if watched := p.since - p.WatchedSince; watched < week && p.cause == nil {
 		text += " kraftside had watched it for only " + humanize.Millis(engine.RoundForecast(watched)) + ", so this may be its schedule."
 	}

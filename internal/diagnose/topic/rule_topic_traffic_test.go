@@ -203,6 +203,15 @@ func TestTrafficDropped(t *testing.T) {
 	})
 }
 
+// The windows of the rate are longer than the time in which a recovery must show, so every phase is tried.
+func TestRecoveryShowsWithinAMinute(t *testing.T) {
+	for outage := 4 * time.Minute; outage < 6*time.Minute; outage += clustertest.ReadingInterval {
+		c := clustertest.New(t)
+		then(stoppedBy(revokeWrite), later(outage, grantWrite), writes(10, 10, 10, 10), later(time.Minute))(c)
+		assert.Empty(t, c.Outlines(subject.OfTopic("payments")), "after an outage of %v", outage)
+	}
+}
+
 func TestDropAfterAShortWatch(t *testing.T) {
 	for name, c := range map[string]struct {
 		watched    time.Duration

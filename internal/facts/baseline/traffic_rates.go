@@ -15,6 +15,8 @@ const (
 	// A drop is a rate below the lowest usual one divided by dropFactor, and a surge one above surgeFactor times the highest.
 	dropFactor  = 4
 	surgeFactor = 5
+	// minRecovery is three readings, less the 5 s by which a checkpoint's time varies.
+	minRecovery = 40 * second
 	// minSurge is the lowest rate of a surge, in messages per second.
 	minSurge = 10
 	// minWindows is the number of windows that must have been learned before any is unusual.
@@ -48,6 +50,8 @@ type Rates struct {
 	ShiftsEnded [2]int64 `cbor:"10,keyasint"`
 	// Recent is a ring with the level of each minute up to the end of Pending. It is not stored, and is nil until a window has ended.
 	Recent *[recentMinutes]level `cbor:"-"`
+	// RecoveredFor is for how long every reading has been above the rate that ends the present drop. It is not stored.
+	RecoveredFor int64 `cbor:"-"`
 }
 
 // Window is the traffic from Start to End. Rate is in messages per second, and Spread counts the partitions that were written.
@@ -85,6 +89,9 @@ type Shift struct {
 
 // Lasts reports whether the shift has outlasted a rolling restart of the producers, or a flush of their backlog.
 func (s Shift) Lasts() bool { return s.Windows >= 2 }
+
+// isEndedBy reports whether a rate is high enough to end a drop.
+func (s Shift) isEndedBy(rate float32) bool { return rate >= s.Usual/2 }
 
 // MayEndBurst reports whether a drop to the given rate may be a return to normal, because the topic has been watched only during a
 // burst. A burst is ordinary up to surgeFactor times the normal rate, so a drop by twice that factor is reported regardless.
@@ -129,6 +136,7 @@ func (r *Rates) add(previous int64, reading Reading, filledSince int64) {
 		r.Start = previous
 	}
 	r.Messages += reading.Messages
+	r.followRecovery(reading.Messages, reading.At-previous)
 	if reading.Messages > 0 && reading.At-r.Start >= spreadPeriod {
 		r.LeastSpread = lowerSpread(r.LeastSpread, reading.Spread(min(previous, reading.At-spreadPeriod)))
 	}
@@ -145,6 +153,17 @@ func (r *Rates) add(previous int64, reading Reading, filledSince int64) {
 	r.remember(w)
 	r.Pending, r.Start, r.Messages, r.LeastSpread = w, reading.At, 0, 0
 }
+
+func (r *Rates) followRecovery(messages, elapsed int64) {
+	if r.Shift.Kind == Dropped && r.Shift.isEndedBy(float32(messages)*second/float32(elapsed)) {
+		r.RecoveredFor += elapsed
+	} else {
+		r.RecoveredFor = 0
+	}
+}
+
+// HasRecovered reports whether a drop is over, although no whole window shows that yet. One burst of the remaining producers is too short.
+func (r *Rates) HasRecovered() bool { return r.Shift.Kind == Dropped && r.RecoveredFor >= minRecovery }
 
 // lowerSpread returns the lower of two numbers of partitions, of which 0 is unknown.
 func lowerSpread(a, b int32) int32 {
@@ -319,7 +338,7 @@ func (r *Rates) continues(w Window) bool {
 		if earlier, isKnown := r.UsualLow(w.Start); isKnown && s.Lasts() && w.Rate >= earlier && earlier > 0 {
 			return false
 		}
-		return w.Rate < s.Usual/2
+		return !s.isEndedBy(w.Rate)
 	case Surged:
 		return w.Rate > 2*s.Usual
 	}

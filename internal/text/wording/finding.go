@@ -89,6 +89,14 @@ func MessageRate(perSecond float64) string {
 	return "1 message per second"
 }
 
+// OffsetRate is like MessageRate for the growth of a log. Transaction markers take up offsets too, so it may be twice the message rate.
+func OffsetRate(perSecond float64) string {
+	if rate := Rate(perSecond); rate != "1" {
+		return rate + " offsets per second"
+	}
+	return "1 offset per second"
+}
+
 // StrimziAppliesLate follows a step that changes a failing broker's pod. The operator first waits for that pod for its operation
 // timeout (KafkaRoller), and a pod that is deleted meanwhile returns unchanged.
 const StrimziAppliesLate = "Give Strimzi 5 min to apply that."

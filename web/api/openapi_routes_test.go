@@ -201,8 +201,8 @@ func routes(s *schemas) []route {
 			parameters: paged(
 				timeParameter("since", "Include only incidents that are ongoing, or were open at or after this time."),
 				stringParameter("group", "Include only this group."), brokerParameter, clusterParameter,
-				queryParameter("subjects", openapi3.NewStringSchema().WithEnum("groups", "all").WithDefault("groups"),
-					"With `all`, also include the incidents of brokers and the cluster."),
+				queryParameter("subjects", openapi3.NewStringSchema().WithEnum("groups", "others", "all").WithDefault("groups"),
+					"With `others`, list the incidents of brokers, topics and the cluster. With `all`, list the groups' too."),
 				queryParameter("severity", openapi3.NewStringSchema().WithEnum("critical", "warning"),
 					"Include only incidents that reached this severity."),
 				queryParameter("ended", openapi3.NewBoolSchema(),

@@ -97,6 +97,8 @@ func (s *Server) findIncidents(r *http.Request, q url.Values) (out api.IncidentL
 			records = v.Incidents.About(only)
 		case q.Get("subjects") == "all":
 			records = v.Incidents.All()
+		case q.Get("subjects") == "others":
+			records = slices.DeleteFunc(v.Incidents.All(), func(i *incident.Incident) bool { return i.Subject.IsGroup() })
 		default:
 			records = v.Incidents.OfGroups()
 		}
@@ -173,8 +175,8 @@ func parseIncidentFilter(q url.Values, p page) (func(*api.Incident) bool, error)
 	if severity != "" && severity != diagnose.Critical && severity != diagnose.Warning {
 		return nil, fail(http.StatusBadRequest, codeBadRequest, "severity: %.40q is not critical or warning", severity)
 	}
-	if subjects := q.Get("subjects"); subjects != "" && subjects != "groups" && subjects != "all" {
-		return nil, fail(http.StatusBadRequest, codeBadRequest, "subjects: %.40q is not groups or all", subjects)
+	if subjects := q.Get("subjects"); !slices.Contains([]string{"", "groups", "others", "all"}, subjects) {
+		return nil, fail(http.StatusBadRequest, codeBadRequest, "subjects: %.40q is not groups, others or all", subjects)
 	}
 	startText, id, _ := strings.Cut(p.after, "@")
 	start, err := strconv.ParseInt(startText, 10, 64)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/kraftside/kraftside/internal/answer/merge"
+	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/web/api"
@@ -93,6 +94,19 @@ func TestIncidentsOfReplicas(t *testing.T) {
 		for _, query := range []string{"after=" + newToken("x"), "since=soon", "limit=0", "severity=info"} {
 			require.Equal(t, http.StatusBadRequest, s.sidecars[1].get("/v1/incidents?"+query).StatusCode, query)
 		}
+	})
+}
+
+func TestIncidentsOfOtherSubjects(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := withIncidents(t)
+		start := s.sidecars[2].Now().Add(-2 * time.Hour).UnixMilli()
+		s.sidecars[2].View().Incidents.Adopt(&incident.Incident{
+			ID: "broker", Subject: subject.OfBroker(3), Problem: "brokerDown", Start: start, SeenAt: start + 1000, End: start + 1000,
+			Peak: incident.Diagnosis{Kind: "brokerDown", Severity: "warning"}, Phases: make([]incident.Phase, 1),
+		})
+		require.Equal(t, []string{"broker"}, incidentIDs(s.incidents(t, "subjects=others&limit=1").Incidents))
+		require.Len(t, s.incidents(t, "subjects=all").Incidents, len(s.incidents(t, "").Incidents)+1)
 	})
 }
 

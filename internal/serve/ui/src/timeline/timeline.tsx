@@ -58,10 +58,10 @@ export function Timeline(p: Props) {
   );
 }
 
-/** Fetches the incidents of brokers, topics and the cluster, because a timeline lists only those of groups. */
+/** Fetches the incidents of brokers, topics and the cluster, because a timeline lists only the groups' incidents. */
 async function incidentsOfCluster({ since, until }: api.Timeline): Promise<api.Incident[]> {
-  const list = await ask<api.IncidentList>("incidents", { subjects: "all", since, until, limit: 200 });
-  return list.incidents.filter((i) => i.subject);
+  const list = await ask<api.IncidentList>("incidents", { subjects: "others", since, until, limit: 200 });
+  return list.incidents;
 }
 
 function Loaded(p: Props & Pick<MovableProps, "timeline" | "lag" | "ofCluster">) {

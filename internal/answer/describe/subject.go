@@ -95,7 +95,7 @@ func calmAnswer(d *api.SubjectDiagnosis, date shortanswer.Dating) api.Answer {
 	id, remarks := subject.FromAPI(&d.Subject), slices.Concat(reservations(&d.Diagnosis, date), summarize(d.Diagnosis.Findings, date))
 	a := api.Answer{State: api.NoProblemSeen, What: describeHealthy(id), Also: remarks}
 	if id.Kind == subject.Topic {
-		a.What += " " + describeTraffic(d.Traffic) + " Only its producers know whether they drop messages."
+		a.What += " " + describeTraffic(d.Traffic) + " kraftside cannot see writes that fail in a producer."
 	}
 	switch {
 	case len(d.Diagnosis.UncheckedConditions) > 0:

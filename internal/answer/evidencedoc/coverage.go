@@ -113,6 +113,8 @@ func (c *coverage) checkSignals() {
 		})
 		switch {
 		case isUnusual:
+		case judged > 0 && c.Subject.Kind == subject.Topic: // the rows may show other topics' signals
+			c.normal = append(c.normal, "this topic's "+family.Title)
 		case judged >= max(expected, 1):
 			c.normal = append(c.normal, family.Title)
 		case judged > 0:

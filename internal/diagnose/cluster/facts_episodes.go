@@ -26,7 +26,7 @@ func findEpisodes(entries iter.Seq[*history.Entry], now int64, down []kafka.Node
 			delete(all, s.Broker)
 		}
 		// A restart that may be planned does not revive an episode that has ended.
-		if e := all[s.Broker]; (s.IsControlled || s.IsPolled) && len(e) >= engine.MinRecurrences && !e.mayBePlanned() && !e.isRecurring(s.At) {
+		if e := all[s.Broker]; (s.IsControlled || s.IsPolled) && len(e) >= engine.MinRecurrences && !e.isRecurring(s.At) {
 			delete(all, s.Broker)
 		}
 		// The restart that has applied a bad change was no failure itself.
@@ -101,16 +101,28 @@ func (e episode) provesCrash() bool {
 // maxPlannedRestarts is how often an operator may restart one broker, to try a change, undo it and try another.
 const maxPlannedRestarts = 5
 
-// mayBePlanned reports whether the episode consists of a few controlled restarts, each of which worked and interrupted no partition.
+// mayBePlanned reports whether the episode consists of a few restarts, each of which worked and interrupted no partition. A broker that
+// has not got its partitions back yet stops without a controlled shutdown, so a later restart only needs to follow a real run.
 func (e episode) mayBePlanned() bool {
-	isHarmless := func(s engine.BrokerStop) bool { return s.IsControlled && s.Starts <= 1 && !s.HadImpact }
-	return len(e) <= maxPlannedRestarts && engine.Every(e, isHarmless)
+	for i, s := range e {
+		isOrderly := s.IsControlled || i > 0 && !s.IsCrash && !s.KeptRunning() && s.At-e[i-1].Back >= engine.MinUptime
+		if !isOrderly || s.Starts > 1 || s.HadImpact {
+			return false
+		}
+	}
+	return len(e) <= maxPlannedRestarts
+}
+
+// isFlapping reports whether a broker keeps failing, unless an operator may be restarting it and no application suffers.
+func (s *State) isFlapping(id kafka.NodeID, now int64) bool {
+	e := s.Episodes[id]
+	return e.isRecurring(now) && (!e.mayBePlanned() || len(s.groupsStoppedBy(id)) >= minStoppedGroups)
 }
 
 // isRecurring reports whether the broker keeps failing at the given time. One that is running does until it has lasted twice as
 // long as it did between any two of its last outages.
 func (e episode) isRecurring(now int64) bool {
-	if len(e) == 0 || e.mayBePlanned() {
+	if len(e) == 0 {
 		return false
 	}
 	last := e.last()

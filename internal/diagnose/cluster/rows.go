@@ -30,6 +30,9 @@ func (d *diagnosis) addEvidence(f *engine.Finding) {
 			q.Topics = append(q.Topics, id.Name)
 		}
 	}
+	if q.AreSlow { // a slow leader involves almost every topic, whose changes say nothing about it
+		q.Topics = d.delayedTopics()
+	}
 	for _, id := range f.Brokers {
 		for _, stop := range d.cluster.Episodes[id] {
 			if !stop.IsControlled {

@@ -24,7 +24,7 @@ var brokerFlapping = defineForBroker(rule{
 	Manual: engine.Manual{
 		Meaning: "A broker keeps crashing, restarting or freezing.",
 		Evidence: "The broker has gone down three times, with at most 10 min between one outage and the next. Rolling " +
-			"restarts do not count, and neither do up to five controlled restarts that left all partitions available. " +
+			"restarts do not count, and neither do up to five orderly restarts that left all partitions available. " +
 			"It is critical if partitions were unavailable, or if two groups have stopped with it.",
 		Confirm: "`kraftside history` shows the broker's outages.",
 		Fix:     "Find out why the broker fails. Another restart does not help.",
@@ -34,7 +34,7 @@ var brokerFlapping = defineForBroker(rule{
 func (d *diagnosis) checkBrokerFlapping() {
 	id, c := d.broker(), d.cluster
 	e := c.Episodes[id]
-	if !e.isRecurring(d.Now) {
+	if !c.isFlapping(id, d.Now) {
 		return
 	}
 	outage := c.outageOf(id)
@@ -72,7 +72,7 @@ func (d *diagnosis) checkBrokerFlapping() {
 	}
 	outages := ", with " + humanize.Count(len(e), "outage")
 	switch {
-	case engine.Every(e, func(s engine.BrokerStop) bool { return s.IsControlled }) && len(e) > 1:
+	case engine.Every(e, func(s engine.BrokerStop) bool { return s.IsControlled }) && len(e) > 1 && !e.provesCrash():
 		span := measure.Exact(e.last().At - e[0].At + minute) // Roughly rounds down
 		f.Clause = d.Subject.String() + " keeps being restarted"
 		text.Summary = d.Subject.Title() + " has had " + humanize.Count(len(e), "controlled shutdown") + " within " + engine.Roughly(span)

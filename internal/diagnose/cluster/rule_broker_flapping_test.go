@@ -75,6 +75,25 @@ func TestBrokerFlapping(t *testing.T) {
 		"an operator restarts it three times":       {restarts(1, 3), nil},
 		"a probe keeps restarting it":               {restarts(1, 6), []string{"warning brokerFlapping: broker 1"}},
 		"the only replica is restarted three times": {restarts(3, 3), []string{"critical brokerFlapping: broker 3"}},
+		"it is restarted again before it leads anything": {func(c *clustertest.Cluster) {
+			for range 2 {
+				cycle(c, 1, c.ShutDown, true, 2*time.Minute)
+			}
+			c.SetISR("orders", 1, 2, 3)
+			cycle(c, 1, c.Fence, true, 0)
+		}, nil},
+		"two groups have stopped since its first restart": {func(c *clustertest.Cluster) {
+			restarts(1, 3)(c)
+			c.Readings.Update(1, func(n *readings.Node) { n.StoppedGroups = []string{"a", "b"} })
+		}, []string{"critical brokerFlapping: broker 1"}},
+		"a crash loop after two restarts": {func(c *clustertest.Cluster) {
+			cycle(c, 1, c.ShutDown, true, 2*time.Minute)
+			c.ShutDown(1)
+			for range 3 {
+				c.Pass(30 * time.Second)
+				c.StartAgain(1)
+			}
+		}, []string{"warning brokerFlapping: broker 1", catchingUp}},
 		"repeated freezes": {func(c *clustertest.Cluster) {
 			for range 2 {
 				cycle(c, 2, c.Crash, false, 3*time.Minute)

@@ -73,7 +73,7 @@ func (d *diagnosis) checkBrokersFlapping(down []kafka.NodeID) (isReported bool) 
 	c := d.cluster
 	starts, isCritical := make(map[kafka.NodeID]int64), false
 	for id, e := range c.Episodes {
-		if e.isRecurring(d.Now) {
+		if c.isFlapping(id, d.Now) {
 			starts[id] = e[0].At
 			isCritical = isCritical || c.severityOfFlapping(id) == engine.Critical
 		}
@@ -134,7 +134,7 @@ func (d *diagnosis) addCauseOfOutages(text *wording.Diagnosis, brokers []kafka.N
 		broker := *d
 		broker.Subject = subject.OfBroker(id)
 		f := engine.Finding{Kind: "brokerDown", Rule: engine.Kind("brokerDown").Rule(), Since: d.cluster.Stops[id].Latest}
-		if e := d.cluster.Episodes[id]; e.isRecurring(d.Now) {
+		if e := d.cluster.Episodes[id]; d.cluster.isFlapping(id, d.Now) {
 			f.Kind, f.Rule, f.Since = brokerFlapping, brokerFlapping.Rule(), e[0].At
 		} else if c := d.cluster.contactWith(id); f.Since == 0 && c != nil {
 			f.Since = c.Since

@@ -64,7 +64,7 @@ func (d *diagnosis) checkWritesSlow() {
 
 	queued := d.queueTime(h)
 	if queued > 0 {
-		text.Impact = engine.JoinSentences("Messages first queue in the producers, for about "+signals.Seconds.Format(queued)+".", text.Impact)
+		text.Impact = engine.JoinSentences(text.Impact, "Messages also wait about "+signals.Seconds.Format(queued)+" in the producers.")
 	}
 	objective, stopped := d.GroupRules.MaxWriteDelay(id), c.groupsStoppedBy(id)
 	if seconds < hurtsGroups {
@@ -135,11 +135,10 @@ func (d *diagnosis) reachOfHoldup(h *holdup, severity engine.Severity) (r engine
 	return r
 }
 
-// describeDelayedTopics returns the impact, and adds topics to the finding: those with a high replication delay and a replica on the
-// broker, and those that it leads if it responds slowly.
+// describeDelayedTopics returns the impact, and adds topics to the finding: the delayed ones, and those that the broker leads if it
+// responds slowly.
 func (d *diagnosis) describeDelayedTopics(f *engine.Finding, h *holdup) string {
-	_, topics := d.View.Readings.Abnormal(signals.ReplicationDelay, d.Now)
-	topics = slices.DeleteFunc(topics, func(name string) bool { return !d.hasReplicaOf(name) })
+	topics := d.delayedTopics()
 	involved := slices.Clone(topics)
 	if h.response != nil {
 		involved = append(involved, d.leadershipOf(d.broker()).topics...)
@@ -155,6 +154,12 @@ func (d *diagnosis) describeDelayedTopics(f *engine.Finding, h *holdup) string {
 		return "This delays consumers, and producers with acks=all. It affects at least " + nameTopics(topics) + "."
 	}
 	return "This delays consumers, and producers with acks=all."
+}
+
+// delayedTopics returns the topics with a high replication delay and a replica on the broker.
+func (d *diagnosis) delayedTopics() []string {
+	_, topics := d.View.Readings.Abnormal(signals.ReplicationDelay, d.Now)
+	return slices.DeleteFunc(topics, func(name string) bool { return !d.hasReplicaOf(name) })
 }
 
 func (d *diagnosis) hasReplicaOf(name string) bool {

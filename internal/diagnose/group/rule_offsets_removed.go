@@ -46,7 +46,7 @@ func describeOffsetsRemoved(group string, c wording.OffsetChange) findingText {
 		Summary: "Offsets of " + humanize.Name(group) + " expired or were deleted while it had no members, so " +
 			"auto.offset.reset applies to those partitions",
 		Evidence: c.Evidence(),
-		Remedy: "Check its auto.offset.reset. With latest, it skips what was written since its last commit. If the group or " +
-			"one of its partitions stays idle for longer than offsets.retention.minutes, raise that broker setting.",
+		Remedy: "Check its auto.offset.reset. With latest, the group skips the messages written since its last commit. " +
+			"If the group or one of its partitions stays idle for longer than offsets.retention.minutes, raise that broker setting.",
 	}
 }

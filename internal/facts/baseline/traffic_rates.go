@@ -15,8 +15,8 @@ const (
 	// A drop is a rate below the lowest usual one divided by dropFactor, and a surge one above surgeFactor times the highest.
 	dropFactor  = 4
 	surgeFactor = 5
-	// minRecovery is three readings, less the 5 s by which a checkpoint's time varies.
-	minRecovery = 40 * second
+	// minRecoveredReadings in a row show that a drop is over. One burst of the remaining producers reaches fewer.
+	minRecoveredReadings = 3
 	// minSurge is the lowest rate of a surge, in messages per second.
 	minSurge = 10
 	// minWindows is the number of windows that must have been learned before any is unusual.
@@ -50,8 +50,10 @@ type Rates struct {
 	ShiftsEnded [2]int64 `cbor:"10,keyasint"`
 	// Recent is a ring with the level of each minute up to the end of Pending. It is not stored, and is nil until a window has ended.
 	Recent *[recentMinutes]level `cbor:"-"`
-	// RecoveredFor is for how long every reading has been above the rate that ends the present drop. It is not stored.
-	RecoveredFor int64 `cbor:"-"`
+	// HasRecovered is set if a drop is over, although no whole window shows that yet. RecoveredReadings counts the latest readings
+	// whose rate would end it. Neither is stored.
+	HasRecovered      bool  `cbor:"-"`
+	RecoveredReadings int32 `cbor:"-"`
 }
 
 // Window is the traffic from Start to End. Rate is in messages per second, and Spread counts the partitions that were written.
@@ -149,6 +151,7 @@ func (r *Rates) add(previous int64, reading Reading, filledSince int64) {
 		w.Spread = reading.Spread(r.Start)
 	}
 	r.follow(w)
+	r.HasRecovered = r.RecoveredReadings >= minRecoveredReadings
 	r.learn(r.Pending)
 	r.remember(w)
 	r.Pending, r.Start, r.Messages, r.LeastSpread = w, reading.At, 0, 0
@@ -156,14 +159,12 @@ func (r *Rates) add(previous int64, reading Reading, filledSince int64) {
 
 func (r *Rates) followRecovery(messages, elapsed int64) {
 	if r.Shift.Kind == Dropped && r.Shift.isEndedBy(float32(messages)*second/float32(elapsed)) {
-		r.RecoveredFor += elapsed
+		r.RecoveredReadings++
 	} else {
-		r.RecoveredFor = 0
+		r.RecoveredReadings = 0
 	}
+	r.HasRecovered = r.Shift.Kind == Dropped && (r.HasRecovered || r.RecoveredReadings >= minRecoveredReadings)
 }
-
-// HasRecovered reports whether a drop is over, although no whole window shows that yet. One burst of the remaining producers is too short.
-func (r *Rates) HasRecovered() bool { return r.Shift.Kind == Dropped && r.RecoveredFor >= minRecovery }
 
 // lowerSpread returns the lower of two numbers of partitions, of which 0 is unknown.
 func lowerSpread(a, b int32) int32 {

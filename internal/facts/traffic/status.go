@@ -130,7 +130,7 @@ func (t *topic) status(name string, maxAge int64) Status {
 		SilentSince: b.SilentSince(), WasBlocked: b.WasBlocked(), IsUnusual: b.IsUnusual && !b.IsRetired(),
 		LongestPause: b.LongestPause(), Period: b.Period(), Shift: b.Rates.Shift,
 	}
-	if b.IsRetired() || b.Rates.HasRecovered() {
+	if b.IsRetired() || b.Rates.HasRecovered {
 		s.Shift = baseline.Shift{}
 	}
 	if t.ends != nil { // otherwise the baseline is from the store or a peer

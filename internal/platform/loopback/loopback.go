@@ -13,7 +13,7 @@ var ErrRemote = errors.New("the client does not connect from 127.0.0.1 or ::1")
 // root or from this process's user on this host. Those users can read the process's files and memory anyway. Any other
 // local user may be a proxy for remote clients, or may lack the ACLs for the data.
 //
-// Only Linux reports the owner of a socket. On other systems, CheckClient accepts every local user.
+// On systems other than Linux, each call runs lsof, and root is accepted only if this process runs as root.
 func CheckClient(remote, local string) error {
 	if !IsLocalClient(remote) {
 		return ErrRemote

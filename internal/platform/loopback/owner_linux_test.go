@@ -10,22 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// connect returns both ends of a connection.
-func connect(t testing.TB, host string) (client *net.TCPConn, server net.Conn) {
-	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
-	if err != nil && host == "::1" {
-		t.Skip("the host has no IPv6")
-	}
-	require.NoError(t, err)
-	defer l.Close()
-	client, err = net.DialTCP("tcp", nil, l.Addr().(*net.TCPAddr))
-	require.NoError(t, err)
-	server, err = l.Accept()
-	require.NoError(t, err)
-	t.Cleanup(func() { _, _ = client.Close(), server.Close() }) // the test may have closed them
-	return client, server
-}
-
 func check(server net.Conn) error {
 	return CheckClient(server.RemoteAddr().String(), server.LocalAddr().String())
 }

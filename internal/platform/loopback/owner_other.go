@@ -2,5 +2,5 @@
 
 package loopback
 
-// checkOwner accepts every local user, because the system does not report the owner of a TCP socket.
-func checkOwner(_, _ string) error { return nil }
+// checkOwner runs the lsof that ships with macOS. A system without it trusts no local client.
+func checkOwner(remote, local string) error { return checkWithLsof("/usr/sbin/lsof", remote, local) }

@@ -5,7 +5,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,7 +30,7 @@ func TestLocalOnly(t *testing.T) {
 		served       bool
 	}{
 		{name: "local client", localOnly: true, served: true},
-		{name: "local client of an unknown user", source: "::1", localOnly: true, served: runtime.GOOS != "linux"},
+		{name: "local client of an unknown user", source: "::1", localOnly: true},
 		{name: "Istio proxy", source: "127.0.0.6", localOnly: true},
 		{name: "anonymous access", source: "127.0.0.6", served: true},
 		{name: "authentication", source: "127.0.0.6", localOnly: true, login: Login{Mechanisms: []string{Plain}, UsersFile: users}, served: true},

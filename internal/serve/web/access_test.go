@@ -5,7 +5,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 	"time"
 
@@ -179,10 +178,8 @@ func TestUntrustedLocalClient(t *testing.T) {
 	w := httptest.NewRecorder()
 	r.RemoteAddr = "127.0.0.1:0" // no socket has this port
 	s.ServeHTTP(w, r)
-	if runtime.GOOS == "linux" {
-		require.Equal(t, http.StatusUnauthorized, w.Code)
-		require.Contains(t, w.Body.String(), "cannot determine the user of the local client")
-	}
+	require.Equal(t, http.StatusUnauthorized, w.Code)
+	require.Contains(t, w.Body.String(), "cannot determine the user of the local client")
 	r.Header.Set("Authorization", "Bearer secret")
 	require.Equal(t, http.StatusOK, serveChecked(t, s, r).Code)
 }

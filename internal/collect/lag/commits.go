@@ -190,7 +190,7 @@ func (t *Tracker) reshape(g *group, v *pipeline.View, commits []commit) (kept []
 		} else if l := t.log(v, &c); l != nil {
 			merged, isReshaped = append(merged, newReadState(l, c.mark)), true
 			r := &merged[len(merged)-1]
-			r.loss = g.takeVanished(l)
+			r.loss = cmp.Or(g.takeVanished(l), l.takeStoredLoss(g.id, g.at))
 			if isDated := c.share == nil && g.polledAt == 0; t.QuickRates && isDated && g.at-c.at <= tolerance {
 				r.older, r.newer = c.mark, c.mark
 			}

@@ -53,6 +53,10 @@ type log struct {
 
 	readAt   int64 // when a group last had a committed offset in this partition
 	savedEnd int64
+	// storedLosses holds, by group, the losses from before a restart that no read state has taken yet.
+	storedLosses map[string]*loss
+	// hasSavedLosses is set if the stored row has any losses.
+	hasSavedLosses bool
 }
 
 // place updates the partition's leader from the metadata image. p is scratch space.

@@ -46,7 +46,9 @@ func (r *readState) commit(c mark, empty bool) {
 	case c.offset == r.committed || c.offset < 0: // most clients recommit unchanged offsets
 		return
 	case r.committed < 0: // a share group's first start offset
+		stored := r.loss
 		*r = newReadState(r.log, c)
+		r.loss = stored
 	case c.offset < r.committed: // the offset was reset
 		r.pace, r.stamp, r.jump = pace{movedAt: c.at}, nil, nil
 	default:

@@ -75,7 +75,7 @@ func (r *readState) watchStart(now int64) {
 	case now-l.jumped.at <= 2*lossGrace && l.jumped.offset < start:
 		l.add(r.log, l.jumped.offset, now)
 	case !r.overtaken():
-		if now-max(l.until.at, l.jumped.at) > lossKept {
+		if l.hasExpired(now) {
 			r.loss = nil
 		}
 	case l.suspect.at == 0 || l.suspect.offset != r.committed:

@@ -20,20 +20,26 @@ func (t *Tracker) Save() {
 }
 
 func (t *Tracker) save(all bool) {
-	rows := make(map[string][]byte)
-	for _, l := range t.logs {
-		if len(l.ends) > 0 && (all || l.ends.last().end != l.savedEnd) {
-			rows[l.key()], l.savedEnd = l.row(), l.ends.last().end
-		}
-	}
+	t.saveRows(func(l *log) bool { return all || l.ends.last().end != l.savedEnd })
 	t.savedAt = t.roundAt
-	t.Pipeline.KeepEnds(rows)
 	t.catchUpAll()
 	t.Pipeline.KeepLag()
 }
 
-// restore decodes the stored log end offset timelines. An unreadable timeline is simply deleted, because timelines are
-// stored only to avoid timestamp lookups.
+// saveRows writes the rows of the logs that isDue selects, and of those that have or had losses.
+func (t *Tracker) saveRows(isDue func(*log) bool) {
+	rows, losses := make(map[string][]byte), t.encodeLosses()
+	for _, l := range t.logs {
+		if len(l.ends) > 0 && (isDue(l) || losses[l] != nil || l.hasSavedLosses) {
+			rows[l.key()], l.savedEnd, l.hasSavedLosses = append(l.row(), losses[l]...), l.ends.last().end, losses[l] != nil
+		}
+	}
+	t.hasUnsavedLoss = false
+	t.Pipeline.KeepEnds(rows)
+}
+
+// restore decodes the stored log end offset timelines. An unreadable row is simply deleted, because timelines are
+// stored only to avoid timestamp lookups, and the losses that follow one cannot be located.
 func (t *Tracker) restore(rows map[string][]byte) map[Partition]*log {
 	logs, dropped := make(map[Partition]*log), make(map[string][]byte)
 	for key, row := range rows {
@@ -84,6 +90,6 @@ func readLog(key string, row []byte) (*log, bool) {
 		p = point{at: p.at + passed, end: p.end + next(), slack: next()}
 		l.ends, ok = append(l.ends, p), ok && passed > 0
 	}
-	l.savedEnd = p.end
+	l.savedEnd, l.storedLosses, l.hasSavedLosses = p.end, readLosses(row), len(row) > 0
 	return l, ok
 }

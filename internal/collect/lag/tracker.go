@@ -72,6 +72,8 @@ type Tracker struct {
 	listedIn      *pipeline.View
 	hasDroppedLog bool
 
+	hasUnsavedLoss bool // more messages were lost since the last save
+
 	only    string // see Discover
 	round   int
 	roundAt int64
@@ -177,6 +179,8 @@ func (t *Tracker) runRound(ctx context.Context) (leaders int) {
 	t.watchRecoveries()
 	if t.roundAt-t.savedAt >= saveEvery {
 		t.save(false)
+	} else if t.hasUnsavedLoss {
+		t.saveRows(func(*log) bool { return false })
 	}
 	return len(asked)
 }
@@ -345,7 +349,8 @@ func (t *Tracker) refresh(id string, g *group, answers bool, wanted lookupPlan) 
 		r := &g.readStates[i]
 		before := r.loss.count()
 		r.log.readAt = g.at
-		if r.refresh(g); !answers {
+		r.refresh(g)
+		if t.hasUnsavedLoss = t.hasUnsavedLoss || r.loss.count() > before; !answers {
 			continue
 		}
 		wanted.add(groupReadState{g, r})

@@ -145,6 +145,7 @@ func (r *Rules) Observe(ctx context.Context, v *pipeline.View, cluster string, n
 	})
 	r.exchange.isUrgent = r.exchange.isUrgent || slices.ContainsFunc(o.Active, func(a notify.Alert) bool { return a.Class != notify.Cluster })
 	o.merge(ctx)
+	o.holdResolutions(ctx)
 	return o
 }
 

@@ -61,6 +61,8 @@ func (w *world) Firing() []notify.Key { return w.firing }
 
 func (w *world) FiringAlert(key notify.Key) notify.Alert { return w.sent[key] }
 
+func (w *world) HoldResolutions(func(*notify.Alert) bool) bool { return false }
+
 func (w *world) Presume(alerts []notify.Alert) { w.presumed = append(w.presumed, alerts...) }
 
 func (w *world) Naming() []notify.Alert { return nil }

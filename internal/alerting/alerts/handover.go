@@ -11,16 +11,21 @@ import (
 	"github.com/kraftside/kraftside/internal/diagnose"
 	"github.com/kraftside/kraftside/internal/incident"
 	"github.com/kraftside/kraftside/kafka"
+	"github.com/kraftside/kraftside/pipeline"
 )
 
 // quietExchange is the time between two exchanges of records while no alert is firing or about to.
 const quietExchange = 30 * time.Second
+
+// holdPatience limits how long the queries about undelivered resolutions delay new alerts.
+const holdPatience = time.Second
 
 // Sender holds the state of a sidecar's alerts. It is implemented by notify.Notifier.
 type Sender interface {
 	Firing() []notify.Key
 	FiringAlert(notify.Key) notify.Alert
 	Naming() []notify.Alert
+	HoldResolutions(mayHaveRecurred func(*notify.Alert) bool) (hasResolutions bool)
 	Learn([]notify.Record)
 	Presume([]notify.Alert)
 	TakeOver(isOwn func(notify.Key) bool) (firing []notify.Key)
@@ -91,6 +96,37 @@ func (o *Observation) learn(broker kafka.NodeID, encoded []byte) {
 	o.Sender.Learn(slices.DeleteFunc(records, func(r notify.Record) bool {
 		return r.Class != notify.Cluster && !slices.Contains(o.homeOf(r.Group).Replicas, o.view.NodeID)
 	}))
+}
+
+// holdResolutions keeps an undelivered resolution from closing a later occurrence of its alert, which a peer may have sent meanwhile.
+// Nothing would open that occurrence at the webhook again.
+func (o *Observation) holdResolutions(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, holdPatience)
+	defer cancel()
+	hasResolutions := o.Sender.HoldResolutions(func(a *notify.Alert) bool {
+		if o.knowsWhatPeersSent(a) {
+			return false
+		}
+		status := o.Status(ctx, a)
+		return status == notify.Continues || status == notify.Unknown
+	})
+	o.exchange.isUrgent = o.exchange.isUrgent || hasResolutions
+}
+
+// knowsWhatPeersSent reports whether the last exchange would have shown a later occurrence of an alert.
+func (o *Observation) knowsWhatPeersSent(a *notify.Alert) bool {
+	switch {
+	case o.view.Scope == pipeline.All: // a standalone instance has no peers
+		return true
+	case a.Class == notify.Cluster:
+		return len(o.exchange.senders) > 0 && o.seesAllProblems
+	}
+	isSilent := func(id kafka.NodeID) bool { return id != o.view.NodeID && o.exchange.senders[id] == nil }
+	home := o.homeOf(a.Group)
+	if home.Leader == o.view.NodeID {
+		return !slices.ContainsFunc(home.Replicas, isSilent)
+	}
+	return home.Leader != kafka.NoNode && !isSilent(home.Leader)
 }
 
 // homeOf returns the state of a group's __consumer_offsets partition. It has no replicas if that is unknown.

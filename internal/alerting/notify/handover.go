@@ -117,6 +117,32 @@ func (n *Notifier) stopAwaitingPeers() {
 	}
 }
 
+// HoldResolutions keeps the webhook's undelivered resolutions that mayHaveRecurred selects in the queue until the next call, while
+// other messages pass them. It reports whether any resolution is undelivered. mayHaveRecurred may block. HoldResolutions must be
+// called from the goroutine that calls Update, before each Update.
+func (n *Notifier) HoldResolutions(mayHaveRecurred func(*Alert) bool) (hasResolutions bool) {
+	latest := make(map[Key]*message) // a resolution that another message of its alert follows does no harm
+	n.mu.Lock()
+	for _, m := range n.queues[webhook] {
+		latest[m.Key] = m
+	}
+	n.mu.Unlock()
+	var held []*message
+	for _, m := range latest {
+		if !m.Resolved {
+			continue
+		}
+		a := m.Alert // mayHaveRecurred may modify it, while the sender reads the original
+		if a.Severity, hasResolutions = m.highestSeverity(), true; mayHaveRecurred(&a) {
+			held = append(held, m)
+		}
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.held = held
+	return hasResolutions
+}
+
 // Learn applies the records of a peer. It must be called from the goroutine that calls Update.
 func (n *Notifier) Learn(records []Record) {
 	if n.learn(records, time.Now()) {

@@ -84,6 +84,7 @@ type Notifier struct {
 	copies   map[Key]*Record // see Learn
 	resolved []*resolution
 	queues   map[string][]*message // has an entry for each enabled output
+	held     []*message            // the resolutions in the webhook's queue that must wait; see HoldResolutions
 	problems map[string]string     // the last logged error, by subject
 }
 

@@ -213,11 +213,18 @@ func (n *Notifier) logResult(o *output, err error) {
 }
 
 // peek returns the next messages for an output.
-func (n *Notifier) peek(o *output) []*message {
+func (n *Notifier) peek(o *output) (batch []*message) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	queue := n.queues[o.name]
-	return slices.Clone(queue[:min(len(queue), o.maxBatch)])
+	for _, m := range n.queues[o.name] {
+		if o.name == webhook && slices.Contains(n.held, m) {
+			continue
+		}
+		if batch = append(batch, m); len(batch) == o.maxBatch {
+			break
+		}
+	}
+	return batch
 }
 
 // remove removes the matching messages from an output's queue, and counts them under the given result.
@@ -265,6 +272,8 @@ func (n *Notifier) enqueue(name string, m *message) {
 	}
 	if name == alertmanager { // which needs only the latest state of an alert
 		queue = slices.DeleteFunc(queue, m.supersedes)
+	} else { // an earlier resolution must not follow m
+		n.held = slices.DeleteFunc(n.held, func(old *message) bool { return old.Key == m.Key })
 	}
 	if len(queue) >= maxQueued {
 		if i := n.alertOf(queue[0]); i != nil {

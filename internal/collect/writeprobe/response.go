@@ -12,6 +12,7 @@ import (
 	"github.com/kraftside/kraftside/internal/facts/subject"
 	"github.com/kraftside/kraftside/internal/requests/backpressure"
 	"github.com/kraftside/kraftside/internal/requests/inflight"
+	"github.com/kraftside/kraftside/pipeline"
 )
 
 // This file measures a broker's response time. Any request waits in the same queues as a Produce request.
@@ -23,10 +24,13 @@ const (
 	requestTimeout = 10 * time.Second
 	// localInterval is the least time between two local probes, each of which opens a connection.
 	localInterval = 10 * time.Second
+	// hangsAfter is how long requests must keep timing out to show that a broker is running without serving them. The controller
+	// would have fenced a frozen broker, because broker.session.timeout.ms defaults to 9 s.
+	hangsAfter = 30 * time.Second
 )
 
-// timeResponse sends a request. A timeout continues a high response time, as its lower bound. It starts none, because a broker that does
-// not respond at all may be frozen or cut off, which other findings report.
+// timeResponse sends a request. A timeout continues a high response time, as its lower bound. It starts one only after hangsAfter,
+// because a broker that does not respond at all may be frozen or cut off, which other findings report.
 func (r *round) timeResponse(ctx context.Context, request func(context.Context) error) error {
 	var local localProbe
 	var took time.Duration
@@ -41,7 +45,11 @@ func (r *round) timeResponse(ctx context.Context, request func(context.Context) 
 	})
 	err := request(backpressure.Timed(clocked, &took))
 	endedAt := time.Now()
-	hasTimedOut := errors.Is(err, os.ErrDeadlineExceeded) && backpressure.HasReachedBroker(err) && r.isSlow()
+	isTimeout := errors.Is(err, os.ErrDeadlineExceeded) && backpressure.HasReachedBroker(err)
+	if !errors.Is(err, backpressure.ErrResting) {
+		r.noteTimeout(isTimeout, endedAt)
+	}
+	hasTimedOut := isTimeout && (r.isSlow() || r.hangs(endedAt))
 	if hasTimedOut {
 		took = clock.Elapsed()
 	}
@@ -63,6 +71,21 @@ func (r *round) timeResponse(ctx context.Context, request func(context.Context) 
 func (r *round) isSlow() bool {
 	s := r.Readings.Signals(subject.OfBroker(r.id), time.Now().UnixMilli()).Of(signals.ResponseTime)
 	return s != nil && s.AbnormalSince != 0
+}
+
+// noteTimeout follows the run of timeouts. Without current metadata, the broker may have been fenced, so those do not count.
+func (r *round) noteTimeout(isTimeout bool, now time.Time) {
+	switch {
+	case !isTimeout || r.View().Freshness(now).Metadata() != pipeline.Current:
+		r.firstTimeoutAt = time.Time{}
+	case r.firstTimeoutAt.IsZero() || now.Sub(r.lastTimeoutAt) > roundTimeout: // a fenced broker is not probed
+		r.firstTimeoutAt = now
+	}
+	r.lastTimeoutAt = now
+}
+
+func (r *round) hangs(now time.Time) bool {
+	return !r.firstTimeoutAt.IsZero() && now.Sub(r.firstTimeoutAt) >= hangsAfter-requestTimeout
 }
 
 func (r *round) noteSilence(isSilent bool) {

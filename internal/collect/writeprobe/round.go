@@ -42,6 +42,8 @@ type probing struct {
 	notBefore time.Time
 
 	probedLocallyAt, followersAt, tailsAt time.Time
+	// firstTimeoutAt is when the first of the latest consecutive requests timed out, or zero. lastTimeoutAt is valid if it is set.
+	firstTimeoutAt, lastTimeoutAt time.Time
 }
 
 // round is one measurement of one broker.

@@ -136,11 +136,44 @@ func TestReplicationDelay(t *testing.T) {
 	}
 }
 
-func TestATimeoutOnlyContinuesASlowResponse(t *testing.T) {
+func TestABrokerThatStaysUnfencedWhileRequestsTimeOutIsSlow(t *testing.T) {
+	for _, healthyFor := range []time.Duration{0, 10 * time.Minute} {
+		run(t, 1, func(w *world) {
+			w.pass(healthyFor)
+			w.responseTime.Store(10)
+			began := time.Now()
+			for s := w.signal(signals.ResponseTime); s == nil || s.AbnormalSince == 0; s = w.signal(signals.ResponseTime) {
+				require.Less(t, time.Since(began), 3*time.Minute)
+				w.pass(interval)
+			}
+			t.Log("reported after", time.Since(began))
+			for range 60 {
+				w.pass(interval)
+				require.NotZero(t, w.signal(signals.ResponseTime).AbnormalSince)
+			}
+			assert.EqualValues(t, 10, w.signal(signals.ResponseTime).Level.Value)
+			w.responseTime.Store(0)
+			w.pass(3 * time.Minute)
+			assert.Zero(t, w.signal(signals.ResponseTime).AbnormalSince)
+		})
+	}
+}
+
+func TestTimeoutsOfABrokerThatMayBeFrozenAreNoResponseTime(t *testing.T) {
+	run(t, 1, func(w *world) {
+		w.pass(interval)
+		w.responseTime.Store(10)
+		w.MetadataProgress(metadatalog.Progress{SilentSince: time.Now()})
+		w.pass(5 * time.Minute)
+		assert.Nil(t, w.signal(signals.ResponseTime))
+	})
+}
+
+func TestATimeoutContinuesASlowResponse(t *testing.T) {
 	run(t, 1, func(w *world) {
 		w.ProbeLocally = func(context.Context) bool { return true }
 		w.responseTime.Store(10)
-		w.pass(time.Minute)
+		w.pass(hangsAfter - interval)
 		assert.Nil(t, w.signal(signals.ResponseTime))
 		for range 9 {
 			time.Sleep(interval)

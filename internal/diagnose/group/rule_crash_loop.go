@@ -2,6 +2,8 @@ package group
 
 import (
 	"fmt"
+	"slices"
+
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
@@ -9,7 +11,6 @@ import (
 	"github.com/kraftside/kraftside/internal/text/humanize"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/rebalance"
-	"slices"
 )
 
 var _ = define(rule{
@@ -25,7 +26,8 @@ var _ = define(rule{
 		// have left a partition that holds messages 3 times. Critical if a backlog is proven: by the lag, or by a message written
 		// after the first assignment.
 		Evidence: "Messages are waiting in a partition, and its owner has left the group at least 3 times without " +
-			"committing a new offset. The finding is critical if kraftside can confirm the backlog, and otherwise a " +
+			"committing a new offset. For a steady group, 2 times are enough if the stall has lasted 90 s, and the second owner " +
+			"lasted exactly one session timeout. The finding is critical if kraftside can confirm the backlog, and otherwise a " +
 			"warning. It ends when a new owner has stayed in the group for at least 2 min, and twice as long as the " +
 			"previous owners did.",
 		Confirm: "The application's log shows the same failure or timeout before each departure.",
@@ -46,7 +48,7 @@ const (
 
 // checkCrashLoop reports the partitions whose owners keep leaving the group without committing a new offset.
 func (d *diagnosis) checkCrashLoop() {
-	if len(d.rebalances) < crashLoopDepartures || d.Now-d.rebalances[0].StartedAt > crashLoopEnd {
+	if len(d.rebalances) < crashLoopDepartures-1 || d.Now-d.rebalances[0].StartedAt > crashLoopEnd {
 		return
 	}
 	left, states := d.departures(), d.lagStates()
@@ -61,15 +63,17 @@ func (d *diagnosis) checkCrashLoop() {
 		o := &d.offsets[i]
 		partition := lag.Partition{Topic: o.Topic, Number: o.Partition}
 		since := slices.DeleteFunc(left[partition], func(x ownerDeparture) bool { return x.at <= o.UnchangedSince })
-		if len(since) < crashLoopDepartures || d.hasStoppedLeaving(partition, since) {
+		state := states[partition]
+		isSteadyStall := state == lag.Stalled && d.isSteadyIn(o.Topic)
+		hasCrashedAgain := isSteadyStall && d.Now-o.UnchangedSince >= stallWarning && replacementCrashed(o, since)
+		if len(since) < crashLoopDepartures && !hasCrashedAgain || d.hasStoppedLeaving(partition, since) {
 			continue
 		}
-		state := states[partition]
 		if state != lag.Stalled && (state != lag.Unknown || !looksBlocked(o, since, lastProgress)) {
 			continue
 		}
 		loop.HasBacklog = loop.HasBacklog || state == lag.Stalled
-		if state == lag.Stalled && keepsLosingNewMembers(o, since) && d.isSteadyIn(o.Topic) {
+		if hasCrashedAgain || isSteadyStall && keepsLosingNewMembers(o, since) {
 			f.Pending = max(f.Pending, d.crashLoopPending(o.Topic))
 		}
 		looping.Add(o.Topic, o.Partition)
@@ -111,6 +115,16 @@ func keepsLosingNewMembers(o *groups.CommittedOffset, since []ownerDeparture) bo
 	return newMembers >= crashLoopDepartures-1
 }
 
+// replacementCrashed reports whether the last owner to leave had replaced another one, and then lasted exactly one session timeout. It
+// stopped as soon as it got its first messages, which no deployment or rollback does. Waiting for a third such departure takes long.
+func replacementCrashed(o *groups.CommittedOffset, since []ownerDeparture) bool {
+	if len(since) < 2 || since[0].joinedAt <= o.UnchangedSince || since[0].sessionTimeout == 0 {
+		return false
+	}
+	excess := since[0].lastedAfter(since[1]) - since[0].sessionTimeout
+	return 0 <= excess && excess <= heartbeatSlack
+}
+
 // distrustPace marks the partitions with old messages as behind. Members that run only between crashes commit at regular intervals,
 // which passes for a habit.
 func (d *diagnosis) distrustPace() {
@@ -124,13 +138,13 @@ func (d *diagnosis) distrustPace() {
 	}
 }
 
-// hasStoppedLeaving reports whether a partition's owners have stopped leaving, given at least crashLoopDepartures departures, newest
+// hasStoppedLeaving reports whether a partition's owners have stopped leaving, given at least two departures, newest
 // first. If the partition is still stalled, other rules continue the incident.
 func (d *diagnosis) hasStoppedLeaving(p lag.Partition, since []ownerDeparture) bool {
 	// The oldest departure may end a long time of normal work, so only the later ones show how long a member takes to fail.
 	var longest int64
-	for i, left := range since[:crashLoopDepartures-1] {
-		longest = max(longest, left.at-max(left.joinedAt, since[i+1].at))
+	for i, left := range since[:min(len(since), crashLoopDepartures)-1] {
+		longest = max(longest, left.lastedAfter(since[i+1]))
 	}
 	// During a classic rebalance, the owners are the last generation's members, which may have left when it began.
 	ownedUntil := d.Now
@@ -165,10 +179,16 @@ func looksBlocked(o *groups.CommittedOffset, since []ownerDeparture, lastProgres
 
 // ownerDeparture is the removal of a member that owned a partition.
 type ownerDeparture struct {
-	at           int64
-	stoppedAfter int64 // the earliest time at which the member can have stopped, given its timeouts
-	joinedAt     int64 // 0 if unknown
-	client       departure.Key
+	at             int64
+	stoppedAfter   int64 // the earliest time at which the member can have stopped, given its timeouts
+	joinedAt       int64 // 0 if unknown
+	client         departure.Key
+	sessionTimeout int64 // 0 if unknown
+}
+
+// lastedAfter returns how long the member owned the partition, given the departure of the previous owner.
+func (left ownerDeparture) lastedAfter(previous ownerDeparture) int64 {
+	return left.at - max(left.joinedAt, previous.at)
 }
 
 // departures returns the retained departures of each partition's owners, newest first.
@@ -181,7 +201,10 @@ func (d *diagnosis) departures() map[lag.Partition][]ownerDeparture {
 				continue
 			}
 			e := departure.Evidence{At: r.StartedAt, RebalanceTimeout: int64(m.RebalanceTimeoutMs)}
-			left := ownerDeparture{e.At, e.StoppedAfter(), joinTime(d.rebalances[n+1:], m.MemberID), departure.Client(m.Identity())}
+			left := ownerDeparture{
+				at: e.At, stoppedAfter: e.StoppedAfter(), joinedAt: joinTime(d.rebalances[n+1:], m.MemberID),
+				client: departure.Client(m.Identity()), sessionTimeout: int64(m.SessionTimeoutMs),
+			}
 			for _, t := range m.Before {
 				for _, number := range t.Partitions {
 					p := lag.Partition{Topic: topicName(d.Topics, &t), Number: number}

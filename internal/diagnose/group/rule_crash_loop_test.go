@@ -2,15 +2,18 @@ package group
 
 import (
 	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/kraftside/kraftside/groups"
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/internal/diagnose/engine"
 	"github.com/kraftside/kraftside/internal/text/wording"
 	"github.com/kraftside/kraftside/pipeline"
 	"github.com/kraftside/kraftside/rebalance"
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-	"testing"
 )
 
 func TestCrashLoop(t *testing.T) {
@@ -92,5 +95,30 @@ func TestOnlyACrashLoopOfNewMembersIsSentEarly(t *testing.T) {
 		d.run()
 		require.Equal(t, engine.Kind("crashLoop"), d.Findings[0].Kind, name)
 		assert.Equal(t, c.want, d.Findings[0].Pending, name)
+	}
+}
+
+func TestSecondCrashOfASteadyGroup(t *testing.T) {
+	for name, c := range map[string]struct {
+		stalledFor, ranFor, lasted int64
+		isLoop                     bool
+	}{
+		"the replacement times out at once": {100 * second, hour, 45 * second, true},
+		"the replacement is rolled back":    {100 * second, hour, 30 * second, false},
+		"the replacement is killed later":   {100 * second, hour, 70 * second, false},
+		"the stall is short":                {70 * second, hour, 45 * second, false},
+		"a group without a habit":           {100 * second, minute, 45 * second, false},
+	} {
+		d := healthy(newCluster(t))
+		d.baseline = runningFor(c.ranFor, 5*second)
+		d.stall(0, 9, c.stalledFor)
+		d.depart("a", "a")
+		last, first := d.rebalances[0], d.rebalances[1]
+		last.Members[0].MemberID, last.Members[0].SessionTimeoutMs = "new", 45*second
+		first.StartedAt = last.StartedAt - c.lasted
+		first.CompletedAt, first.Members = first.StartedAt, append(first.Members, rebalance.Member{MemberID: "new", Joined: true})
+		d.run()
+		isLoop := slices.ContainsFunc(d.Findings, func(f engine.Finding) bool { return f.Kind == "crashLoop" && f.Pending == 15*second })
+		assert.Equal(t, c.isLoop, isLoop, name)
 	}
 }

@@ -71,7 +71,7 @@ func TestOnlyARestartMakesAnOutageWait(t *testing.T) {
 
 func TestAnOutageIsUnsentUntilItHasPaged(t *testing.T) {
 	simulate(t, func(w *world) {
-		isUnsent := func() bool { return w.rules.HasUnsentOutage(t.Context(), w.View(), "prod", time.Now()) }
+		isUnsent := func() bool { return w.rules.HasUnsentOutage(w.t.Context(), w.View(), "prod", time.Now()) }
 		w.Topic("orders", 10)
 		w.moveTo(2, "$10")
 		w.Reader("stalled", "orders", 0)

@@ -12,6 +12,7 @@ func TestFindingGolden(t *testing.T) {
 		"StrimziAppliesLate":    {StrimziAppliesLate},
 		"Rate":                  {Rate(0.25), Rate(1234.5)},
 		"MessageRate":           {MessageRate(1.02), MessageRate(0.25)},
+		"OffsetRate":            {OffsetRate(1.02), OffsetRate(0.25)},
 	})
 }
 

@@ -76,7 +76,7 @@ func TestOneApplicationSendsOneAlert(t *testing.T) {
 		}
 		w.Run(5 * time.Minute)
 
-		peer, own, peerConfig := &world{World: w.World, t: t, rules: new(*w.rules)}, w.rules, *w.rules.Config
+		peer, own, peerConfig := &world{World: w.World, t: w.t, rules: new(*w.rules)}, w.rules, *w.rules.Config
 		own.Config.Exclude, peerConfig.Include, peer.rules.Config = "billing", "billing", &peerConfig
 		own.Claims, peer.rules.Claims = new(Claims), new(Claims)
 		own.PeerClaims = func(context.Context) [][]byte { return [][]byte{peer.rules.Claims.Encode(), []byte("garbage")} }

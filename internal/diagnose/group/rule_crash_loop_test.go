@@ -103,11 +103,11 @@ func TestSecondCrashOfASteadyGroup(t *testing.T) {
 		stalledFor, ranFor, lasted int64
 		isLoop                     bool
 	}{
-		"the replacement times out at once": {100 * second, hour, 45 * second, true},
-		"the replacement is rolled back":    {100 * second, hour, 30 * second, false},
-		"the replacement is killed later":   {100 * second, hour, 70 * second, false},
-		"the stall is short":                {70 * second, hour, 45 * second, false},
-		"a group without a habit":           {100 * second, minute, 45 * second, false},
+		"the replacement crashes on startup": {100 * second, hour, 45 * second, true},
+		"the replacement is rolled back":     {100 * second, hour, 30 * second, false},
+		"the replacement is killed later":    {100 * second, hour, 70 * second, false},
+		"the stall is short":                 {70 * second, hour, 45 * second, false},
+		"a group without a habit":            {100 * second, minute, 45 * second, false},
 	} {
 		d := healthy(newCluster(t))
 		d.baseline = runningFor(c.ranFor, 5*second)

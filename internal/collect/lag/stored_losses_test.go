@@ -11,25 +11,19 @@ import (
 	"github.com/kraftside/kraftside/internal/collect/lag"
 	"github.com/kraftside/kraftside/kafka"
 	"github.com/kraftside/kraftside/pipeline"
-	"github.com/kraftside/kraftside/store"
 	"github.com/kraftside/kraftside/test/harness/lagtest"
 )
 
 func TestLossOutlastsARestart(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		open := func() *store.Store {
-			st, _, err := store.Open(dir, store.Options{Now: time.Now()})
-			require.NoError(t, err)
-			return st
-		}
-		st := open()
+		st := openStore(t, dir)
 		defer func() { require.NoError(t, st.Close()) }()
 		w := world{lagtest.New(t, st), t}
 		restart := func() { // Save is not called, as in a crash
 			require.NoError(t, w.Flush())
 			require.NoError(t, st.Close())
-			st = open()
+			st = openStore(t, dir)
 			var err error
 			w.Pipeline, err = pipeline.New(pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Store: st})
 			require.NoError(t, err)

@@ -116,16 +116,17 @@ func TestOffsetsLeftBehind(t *testing.T) {
 	})
 }
 
+func openStore(t *testing.T, dir string) *store.Store {
+	st, _, err := store.Open(dir, store.Options{Now: time.Now()})
+	require.NoError(t, err)
+	return st
+}
+
 // Sampled end offsets survive a restart, so the age is known even when timestamps are unusable.
 func TestRestart(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		open := func() *store.Store {
-			st, _, err := store.Open(dir, store.Options{Now: time.Now()})
-			require.NoError(t, err)
-			return st
-		}
-		st := open()
+		st := openStore(t, dir)
 		w := world{lagtest.New(t, st), t}
 		orders := w.Topic("orders", 0)
 		w.Reader("g", "orders", 0).Leave()
@@ -136,7 +137,7 @@ func TestRestart(t *testing.T) {
 		require.NoError(t, w.Flush())
 		require.NoError(t, st.Close())
 
-		st = open()
+		st = openStore(t, dir)
 		defer func() { require.NoError(t, st.Close()) }()
 		var err error
 		w.Pipeline, err = pipeline.New(pipeline.Options{Scope: pipeline.All, NodeID: kafka.NoNode, Store: st})
